@@ -65,8 +65,10 @@
     <!-- Of the JVM that runs tests. Most of them are over before the second compiler pays, and several such JVMs share two cores. -->
     <!-- Without that compiler, the default code cache is only 48 MiB. A few cluster tests use more than half of that. -->
     <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</argLine>
-    <!-- Test JVMs of one module that run at the same time: one per two cores, because each JVM must warm up. -->
-    <argosy.forks>0.5C</argosy.forks>
+    <!-- Test JVMs of one module that run at the same time: scripts/verify.sh raises this on large machines. -->
+    <argosy.forks>1</argosy.forks>
+    <!-- A test that hangs fails after this time with its stack trace, and the run continues. -->
+    <argosy.timeout>5m</argosy.timeout>
     <!-- Each module belongs to one of four test suites, which scripts/verify.sh runs in parallel. The default is "unit". -->
     <argosy.skip.unit>false</argosy.skip.unit>
     <argosy.skip.servers>false</argosy.skip.servers>
@@ -388,6 +390,7 @@
               <keystore.pkcs12.keyPbeIterationCount>1</keystore.pkcs12.keyPbeIterationCount>
               <!-- ShortWaits -->
               <junit.jupiter.extensions.autodetection.enabled>true</junit.jupiter.extensions.autodetection.enabled>
+              <junit.jupiter.execution.timeout.default>${argosy.timeout}</junit.jupiter.execution.timeout.default>
             </systemPropertyVariables>
           </configuration>
         </plugin>
@@ -403,6 +406,7 @@
             <systemPropertyVariables>
               <keystore.pkcs12.keyPbeIterationCount>1</keystore.pkcs12.keyPbeIterationCount>
               <junit.jupiter.extensions.autodetection.enabled>true</junit.jupiter.extensions.autodetection.enabled>
+              <junit.jupiter.execution.timeout.default>${argosy.timeout}</junit.jupiter.execution.timeout.default>
             </systemPropertyVariables>
           </configuration>
           <executions>

@@ -36,5 +36,17 @@
       <artifactId>rocketmq-client-java</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.argosy</groupId>
+      <artifactId>argosy-wire</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.tngtech.archunit</groupId>
+      <artifactId>archunit</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

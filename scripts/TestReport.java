@@ -16,12 +16,13 @@ import org.xml.sax.SAXException;
 
 /**
  * Summarizes the Surefire and Failsafe reports of all modules for {@code verify.sh}. Exits with code 1 if a test failed
- * or none ran. With {@code --strict}, a skipped test fails too, unless it belongs to the long run.
+ * or none ran. With {@code --strict}, a skipped test fails too, unless it belongs to the long run. With
+ * {@code --part FILE}, only the classes listed in the file count, and each of them must have run.
  */
 final class TestReport {
 
     /** Part of the skip reason of every test that belongs to the long run. */
-    private static final String LONG_RUN = "-Dargosy.long=true";
+    private static final String LONG_RUN = "belongs to the long run";
 
     private static final int SLOWEST = 20;
     private static final int TRACE_LINES_MAX = 60;
@@ -37,13 +38,33 @@ final class TestReport {
     private int longRunSkips;
 
     public static void main(String[] arguments) throws Exception {
+        List<String> options = List.of(arguments);
+        int partOption = options.indexOf("--part");
+        List<String> part = partOption < 0 ? List.of() : Files.readAllLines(Path.of(options.get(partOption + 1)));
         TestReport report = new TestReport();
         try (Stream<Path> files = Files.find(Path.of(""), 5, (file, attributes) -> isReport(file))) {
             for (Path file : files.sorted().toList()) {
-                report.read(file);
+                String testClass = file.getFileName().toString().replaceAll("^TEST-|(\\$.*)?\\.xml$", "");
+                if (part.isEmpty() || part.contains(testClass)) {
+                    report.read(file);
+                }
             }
         }
-        System.exit(report.print(List.of(arguments).contains("--strict")) ? 0 : 1);
+        if (!part.isEmpty()) {
+            report.requireAllToHaveRun(part);
+        }
+        System.exit(report.print(options.contains("--strict")) ? 0 : 1);
+    }
+
+    private void requireAllToHaveRun(List<String> part) {
+        for (String name : part) {
+            if (classes.stream().noneMatch(each -> (each.name + '$').startsWith(name + '$'))) {
+                failures.add("FAILED " + name + ": the class belongs to this part, but has no report");
+            }
+        }
+        if (longRunSkips > 0) {
+            failures.add("FAILED: " + longRunSkips + " tests of the long run were skipped in the long run");
+        }
     }
 
     private static boolean isReport(Path file) {
@@ -124,9 +145,10 @@ final class TestReport {
         skipsByReason.forEach((reason, count) -> System.out.println(label + " " + count + " in " + reason));
         int machineSkips =
                 skipsByReason.values().stream().mapToInt(Integer::intValue).sum();
-        System.out.printf(
-                "%d passed, %d failed, %d skipped (%d belong to the long run)%n",
-                passed, failures.size(), machineSkips + longRunSkips, longRunSkips);
+        if (longRunSkips > 0) {
+            System.out.println("Skipped " + longRunSkips + " that belong to the long run: scripts/verify.sh --long");
+        }
+        System.out.printf("%d passed, %d failed, %d skipped%n", passed, failures.size(), machineSkips + longRunSkips);
         return passed > 0 && failures.isEmpty() && !(strict && machineSkips > 0);
     }
 }

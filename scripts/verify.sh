@@ -1,46 +1,74 @@
 #!/usr/bin/env bash
-# Builds everything, runs the tests, and checks all files with the linter and the formatter.
+# Builds everything and runs the tests, or checks all files with the linter and the formatter.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+. scripts/long-parts.sh
 
 usage() {
   cat <<USAGE
-Usage: scripts/verify.sh [--strict] [--no-setup] [MAVEN_OPTION...]
+Usage: scripts/verify.sh [OPTION...] [MAVEN_OPTION...]
 
+Without options, builds everything and runs the tests that every change must pass.
+
+  --lint                 run the linter and the format check instead of the tests
+  --long                 run all parts of the long run in turn, with fresh seeds (takes hours)
+  --long --part NAME     run one part of the long run (at most $part_minutes minutes)
+  --list-parts           print the names of the parts; with --part NAME, print the test classes of that part
   --strict               fail if a test is skipped because this machine lacks a tool or a capability
   --no-setup             do not run scripts/setup-tests.sh; use the tools that are already there
-  -Dargosy.long=true     add the tests of the long run, and use fresh seeds
+  --no-build             test the build of the previous run
   -Dargosy.firstSeed=N   start the simulations at seed N (default: 1; random in the long run)
+  -Dargosy.forks=N       use N test JVMs per module (default: one per two cores, at most 4)
 
 Logs are written to target/verify, and the output of each test class to MODULE/target/*-reports.
+The result of each part is appended to target/long-run.txt.
 USAGE
 }
 
-report_options=() setup=yes options=(-B -ntp)
-for argument in "$@"; do
-  case $argument in
+reject() { echo "$1; see scripts/verify.sh --help" >&2; exit 2; }
+
+part_minutes=25
+lint=no long_run=no list=no part='' setup=yes build=yes seed='' report_options=() options=()
+while [ $# -gt 0 ]; do
+  case $1 in
     -h | --help) usage; exit 0 ;;
+    --lint) lint=yes ;;
+    --long | -Dargosy.long=true | -Dargosy.long) long_run=yes ;;
+    --part | --part=*)
+      [ -z "$part" ] || reject "--part can be given only once"
+      if [ "$1" = --part ]; then shift; part=${1:-}; else part=${1#*=}; fi
+      grep -qxF -- "$part" <<<"$(list_parts)" || reject "Unknown part '$part'. The parts are: $(list_parts | xargs)" ;;
+    --list-parts) list=yes ;;
     --strict) report_options+=(--strict) ;;
     --no-setup) setup=no ;;
-    *) options+=("$argument") ;;
+    --no-build) build=no ;;
+    -Dargosy.firstSeed=*) seed=${1#*=} ;;
+    *) options+=("$1") ;;
   esac
+  shift
 done
-long_run=no
-[[ " $* " != *" -Dargosy.long=true "* ]] || long_run=yes
-if [ "$long_run" = no ]; then
-  # A test that hangs fails with its stack trace, and the run continues.
-  options=(-Djunit.jupiter.execution.timeout.default=5m "${options[@]}")
-elif [[ " $* " != *" -Dargosy.firstSeed="* ]]; then
-  seed=$((RANDOM * 8192 + RANDOM % 8192))
-  echo "==> fresh seeds; to repeat this run, add -Dargosy.firstSeed=$seed"
-  options+=("-Dargosy.firstSeed=$seed")
+if [ "$list" = yes ]; then
+  if [ -n "$part" ]; then classes_of_part "$part"; else list_parts; fi
+  exit
 fi
+[ -z "$part" ] || [ "$long_run" = yes ] || reject "--part needs --long"
+[ "$lint$long_run" != yesyes ] || reject "--lint and --long cannot be combined"
+[ "$build" = yes ] || [ -d examples/target/test-classes ] || reject "--no-build needs the build of an earlier run"
+
+cores=$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)
+defaults=(-B -ntp "-Dargosy.forks=$((cores < 2 ? 1 : cores > 8 ? 4 : cores / 2))")
+if [ "$long_run" = yes ]; then
+  seed=${seed:-$((RANDOM * 8192 + RANDOM % 8192))}
+  echo "==> to repeat the simulations of this run, add -Dargosy.firstSeed=$seed"
+  defaults+=(-Dargosy.long=true -Dargosy.timeout=15m)
+fi
+options=("${defaults[@]}" ${seed:+"-Dargosy.firstSeed=$seed"} ${options[@]+"${options[@]}"})
 
 . scripts/toolchain.sh
 ensure_toolchain
 logs=target/verify
-rm -rf "$logs" {.,libs,client,tools}/*/target/{surefire,failsafe}-reports
 mkdir -p "$logs"
+rm -f "$logs"/*.passed
 
 # Each background stage has its own process group, so that an interrupt can stop it with all its child processes.
 set -m
@@ -76,68 +104,105 @@ progress() {
   done
 }
 
-# suite NAME SUITE MAVEN_ARGUMENT...: tests the modules of one suite (see pom.xml).
+# run_tests NAME MAVEN_ARGUMENT...: runs unit and integration tests on the existing build.
+run_tests() { stage "$@" -Pprebuilt --fail-never test failsafe:integration-test failsafe:verify; }
+
+# suite NAME SUITE: tests the modules of one suite (see pom.xml).
 suite() {
-  local name=$1 own=$2 other skipped=()
-  shift 2
+  local other skipped=()
   for other in unit servers embedded processes; do
-    [ "$other" = "$own" ] || skipped+=("-Dargosy.skip.$other=true")
+    [ "$other" = "$2" ] || skipped+=("-Dargosy.skip.$other=true")
   done
-  stage "$name" -Pprebuilt --fail-never "${skipped[@]}" "$@" failsafe:integration-test failsafe:verify
+  run_tests "$1" "${skipped[@]}"
 }
 
-say "building"
-if [ "$setup" = yes ]; then { scripts/setup-tests.sh </dev/null | sed 's/^/    /' || true; } & fi
-stage build -T 1C -DskipTests pre-integration-test &
-build=$!
-prepared=$(jobs -p)
-# Most modules depend on each other, so the build leaves a core to the formatter, and then to the linter.
-{
-  stage format -pl tools/lint spotless:check@format
-  # The linter needs only the classes of proto, which are complete when the build reaches tools/lint.
-  while kill -0 "$build" 2>/dev/null && ! grep -qs 'Building Argosy :: lint' "$logs/build.log"; do sleep 1; done
-  stage lint -Pprebuilt -pl tools/lint -am compile compiler:testCompile@lint
-} &
-# shellcheck disable=SC2086
-wait $prepared
+# Otherwise the first cluster would create the class archive, within the time limit of its start.
+create_class_archive() {
+  scripts/class-archive.sh >"$logs/class-archive.log" 2>&1 </dev/null ||
+    say "servers start without a class archive; see $logs/class-archive.log"
+}
 
-stages=(build format lint)
-if [ -e "$logs/build.passed" ]; then
+failed=''
+
+# await STAGE...: waits for the background stages, and prints the errors of those that failed.
+await() {
+  local name
+  wait
+  for name in "$@"; do
+    [ ! -e "$logs/$name.passed" ] || continue
+    failed+=" $name"
+    say "errors of the stage $name, from $logs/$name.log"
+    grep -E -m 60 '^\[(ERROR|WARNING)\] +[^ ]' "$logs/$name.log" | cut -c 1-300 || tail -n 20 "$logs/$name.log"
+  done
+}
+
+report() {
+  "$(java_of_a_jdk)" -XX:TieredStopAtLevel=1 scripts/TestReport.java ${report_options[@]+"${report_options[@]}"} "$@" |
+    tee "$logs/report.log" || failed+=" report"
+}
+
+finish() {
+  [ -z "$failed" ] || { say "FAILED:$failed"; exit 1; }
+  say "PASSED"
+  exit 0
+}
+
+run_ordinary_tests() {
   say "testing"
-  # The suites take about equally long, and often wait. The linter runs at a low priority and uses the idle time.
-  suite unit-tests unit test &
-  suites=$!
-  suite server-tests servers test &
-  suites+=" $!"
-  suite embedded-tests embedded test &
-  suites+=" $!"
-  {
-    # Otherwise the first cluster would create the class archive, within the time limit of its start.
-    scripts/class-archive.sh >"$logs/class-archive.log" 2>&1 </dev/null ||
-      say "servers start without a class archive; see $logs/class-archive.log"
-    suite process-tests processes test -DexcludedGroups=alone
-  } &
-  suites+=" $!"
-  # shellcheck disable=SC2086
-  wait $suites
-  stages+=(unit-tests server-tests embedded-tests process-tests)
-  if [ "$long_run" = yes ]; then
-    suite chaos-tests processes test-compile -Dgroups=alone &
-    stages+=(chaos-tests)
-  fi
+  suite unit-tests unit &
+  suite server-tests servers &
+  suite embedded-tests embedded &
+  { create_class_archive; suite process-tests processes; } &
+  await unit-tests server-tests embedded-tests process-tests
+  report
+}
+
+run_part() {
+  local name=$1 classes=$logs/$1.classes others=$PWD/$logs/$1.excluded start=$SECONDS before=$failed result=PASSED
+  say "testing the part $name"
+  classes_of_part "$name" >"$classes"
+  # The other classes are excluded, because -Dtest would override the selection in the POMs.
+  { echo '**/*$*'; test_classes . | grep -vxFf "$classes" | tr . / | sed 's/$/.java/'; } >"$others"
+  run_tests "$name" -pl "$(modules_of_part "$name" | paste -sd , -)" -am \
+    "-Dsurefire.excludesFile=$others" "-Dfailsafe.excludesFile=$others" &
+  while kill -0 $! 2>/dev/null; do
+    if [ $((SECONDS - start)) -ge $((part_minutes * 60)) ]; then
+      say "$name: stopped after $part_minutes minutes"
+      stop_stages
+      break
+    fi
+    sleep 1
+  done
+  await "$name"
+  report --part "$classes"
+  [ "$failed" = "$before" ] || result=FAILED
+  printf '%s %s in %d:%02d, commit %s, seed %s: %s\n' "$name" "$result" $(((SECONDS - start) / 60)) $(((SECONDS - start) % 60)) \
+    "$(git describe --always --dirty 2>/dev/null || echo unknown)" "$seed" "$(tail -n 1 "$logs/report.log")" | tee -a target/long-run.txt
+}
+
+if [ "$lint" = yes ]; then
+  say "checking all files"
+  stage format -pl tools/lint spotless:check@format &
+  stage lint -pl tools/lint -am compile compiler:testCompile@lint &
+  await format lint
+  finish
+fi
+
+rm -rf {.,libs,client,tools}/*/target/{surefire,failsafe}-reports
+if [ "$setup" = yes ]; then { scripts/setup-tests.sh </dev/null | sed 's/^/    /' || true; } & fi
+if [ "$build" = yes ]; then
+  say "building"
+  stage build -T 1C -DskipTests pre-integration-test &
+  await build
+  [ -z "$failed" ] || finish
 fi
 wait
 
-failed=''
-for name in "${stages[@]}"; do
-  [ ! -e "$logs/$name.passed" ] || continue
-  failed+=" $name"
-  say "errors of the stage $name, from $logs/$name.log"
-  grep -E -m 60 '^\[(ERROR|WARNING)\] +[^ ]' "$logs/$name.log" | cut -c 1-300 || tail -n 20 "$logs/$name.log"
-done
-"$(java_of_a_jdk)" -XX:TieredStopAtLevel=1 scripts/TestReport.java ${report_options[@]+"${report_options[@]}"} || failed+=" report"
-if [ -n "$failed" ]; then
-  say "FAILED:$failed"
-  exit 1
+if [ "$long_run" = yes ]; then
+  create_class_archive &
+  wait
+  for name in ${part:-$(list_parts)}; do run_part "$name"; done
+else
+  run_ordinary_tests
 fi
-say "PASSED"
+finish

@@ -11,7 +11,7 @@
   <artifactId>argosy-lint</artifactId>
   <packaging>pom</packaging>
   <name>Argosy :: lint</name>
-  <description>Checks the format of all modules and runs the linter on them, in one go and beside their tests.</description>
+  <description>Checks the format of all modules and runs the linter on them.</description>
 
   <properties>
     <!-- Nothing runs with these libraries together. -->
@@ -148,8 +148,6 @@
               <goal>testCompile</goal>
             </goals>
             <configuration>
-              <!-- Also with the profile "prebuilt". -->
-              <skip>false</skip>
               <fork>true</fork>
               <executable>${project.basedir}/javac</executable>
               <compileSourceRoots>

@@ -22,11 +22,9 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Access control in a broker group that is held at feature level 10, because it can still have older replicas. */
-@Timeout(120)
 class AccessDuringUpgradeTest {
 
     private static final String SECRET = "s3cret";

@@ -22,11 +22,9 @@ import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Messages sent together, on a real group whose leader stops in the middle. */
-@Timeout(180)
 final class AtomicSendClusterTest {
 
     private static final int ORDERS = 120;

@@ -25,11 +25,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** When the leader records that a consumer group broadcasts, for which user, and when it deletes that record. */
-@Timeout(60)
 class BroadcastRecordTest {
 
     private final AtomicLong nowNanos = new AtomicLong();

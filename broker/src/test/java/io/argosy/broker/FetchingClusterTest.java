@@ -45,11 +45,9 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Fetch streams of a real group whose memory holds only the newest messages. */
-@Timeout(180)
 final class FetchingClusterTest {
 
     private static final int MESSAGES = 3_000;

@@ -14,6 +14,7 @@ import io.argosy.server.config.ConfigSources;
 import io.argosy.server.config.ResolvedConfig;
 import io.argosy.server.process.ExitCode;
 import io.argosy.server.process.ServerStartException;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -37,14 +38,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Brokers in this JVM that use {@code hosts}. Each block of four ports stands for one machine. */
 final class HostListClusterTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
-    private static final String LONG_RUN_ONLY = "SKIPPED: run it with scripts/verify.sh -Dargosy.long=true";
 
     private final List<Integer> ports =
             Stream.generate(HostListClusterTest::fourFreePorts).limit(4).toList();
@@ -113,7 +112,7 @@ final class HostListClusterTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = LONG_RUN_ONLY)
+    @LongRun
     void anotherMachineTakesOverASlotOnlyAfterItsReplicaHasStopped() {
         IntStream.rangeClosed(1, 3).forEach(slot -> start(slot, "disk" + slot, 3));
         awaitVoters(1, 2, 3);
@@ -127,7 +126,7 @@ final class HostListClusterTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = LONG_RUN_ONLY)
+    @LongRun
     void individuallyConfiguredReplicasSwitchToHostsInARollingRestart() {
         for (int id = 1; id <= 3; id++) {
             start(id, individualConfig(id));

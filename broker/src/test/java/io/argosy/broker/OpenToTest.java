@@ -53,7 +53,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -61,7 +60,6 @@ import org.junit.jupiter.api.io.TempDir;
  * is off. A test simulates a remote caller in one of two ways. It sets the header with which name servers mark the
  * requests of remote clients, or it connects to the loopback address from another address of this machine.
  */
-@Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class OpenToTest {
 

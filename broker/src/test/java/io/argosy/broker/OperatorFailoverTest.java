@@ -31,11 +31,9 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Operator commands on remoting consumers that only the previous leader has seen. All tests share one failover. */
-@Timeout(120)
 class OperatorFailoverTest {
 
     private static final int SEND = 10;
@@ -169,7 +167,6 @@ class OperatorFailoverTest {
     }
 
     @BeforeAll
-    @Timeout(300)
     static void failOver() throws Exception {
         cluster = LocalCluster.start(folder, 3);
         leader = cluster.awaitLeader();

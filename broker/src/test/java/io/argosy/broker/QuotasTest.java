@@ -23,11 +23,9 @@ import org.apache.rocketmq.client.apis.producer.Producer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Users with quotas, and others beside them, in one cluster. Each test has a user of its own to hold back. */
-@Timeout(180)
 class QuotasTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

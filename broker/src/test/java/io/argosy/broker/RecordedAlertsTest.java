@@ -18,7 +18,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.apache.rocketmq.client.apis.producer.Producer;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -33,7 +32,6 @@ final class RecordedAlertsTest {
     private Path folder;
 
     @Test
-    @Timeout(180)
     void troublesOfAClusterRaiseTheirAlertsAndNoOthers() throws Exception {
         Promtool promtool = Promtool.find();
         RecordedSeries series = new RecordedSeries();

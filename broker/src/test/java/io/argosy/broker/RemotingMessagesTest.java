@@ -46,11 +46,9 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Transactions, retries, dead-letter messages and offset IDs of remoting clients that are connected to a follower. */
-@Timeout(120)
 class RemotingMessagesTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);

@@ -122,14 +122,12 @@ import org.apache.rocketmq.client.apis.producer.Producer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Each method of each service on each port, and each kind of caller, with access control on. A method that has no row
  * here fails: say what it needs.
  */
-@Timeout(180)
 class RpcAuthorizationMatrixTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

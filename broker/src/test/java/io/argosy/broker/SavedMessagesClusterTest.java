@@ -31,11 +31,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real clients read saved messages from a replica that got them only through a snapshot. */
-@Timeout(180)
 final class SavedMessagesClusterTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

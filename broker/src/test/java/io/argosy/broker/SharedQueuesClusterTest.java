@@ -32,11 +32,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Consumers of one group share a topic of a real group of brokers, while messages come in. */
-@Timeout(180)
 final class SharedQueuesClusterTest {
 
     private static final Duration SOON = Duration.ofSeconds(60);

@@ -48,11 +48,9 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Permissions, quotas and audit events outside ordinary sending and consuming, with access control on. */
-@Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class TenantIsolationTest {
 

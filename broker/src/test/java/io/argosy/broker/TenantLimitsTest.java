@@ -59,11 +59,9 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Requests that are small on the wire and expensive to unpack, and sends of remoting clients, with access control on. */
-@Timeout(120)
 class TenantLimitsTest {
 
     private static final int RETRYABLE_ERROR = 1;

@@ -50,11 +50,9 @@ import org.apache.rocketmq.client.apis.producer.TransactionResolution;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clients of several namespaces that use the same names, by way of a name server. */
-@Timeout(180)
 class TenantsTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

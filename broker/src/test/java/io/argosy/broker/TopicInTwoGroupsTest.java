@@ -11,6 +11,7 @@ import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.server.config.HostPort;
+import io.argosy.wire.testing.LongRun;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,17 +33,15 @@ import org.apache.rocketmq.client.apis.producer.TransactionResolution;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The official client with a topic that has queues in two broker groups, whatever address it was given. */
-@Timeout(180)
 final class TopicInTwoGroupsTest {
 
     private static final String TOPIC = "orders";
     private static final Duration PATIENCE = Duration.ofSeconds(90);
     /** Through each address. */
-    private static final int MESSAGES = Boolean.getBoolean("argosy.long") ? 3_300 : 300;
+    private static final int MESSAGES = LongRun.ENABLED ? 3_300 : 300;
 
     private static final int RECALLED = 20;
     private static final int TRANSACTIONS = 40;

@@ -76,7 +76,6 @@ import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -84,7 +83,6 @@ import org.junit.jupiter.api.io.TempDir;
  * with the client ids of a shop: for the shop's names, and for its own. It reads nothing of the shop, and the shop
  * notices nothing.
  */
-@Timeout(180)
 class TwoUsersTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -19,6 +19,7 @@ import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.server.remoting.RemotingSocket;
 import io.argosy.server.remoting.RemotingSocket.Received;
 import io.argosy.wire.StalledStreams;
+import io.argosy.wire.testing.LongRun;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
@@ -49,21 +50,13 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * Anonymous callers and one tenant send everything that is expensive to a broker with a 256 MiB heap, while another user
  * sends messages to the same broker. The broker exits if it runs out of memory. The test prints its figures.
  */
-@Tag("alone")
-@Timeout(600)
-@EnabledIfSystemProperty(
-        named = "argosy.long",
-        matches = "true",
-        disabledReason = "SKIPPED: it sends gigabytes; run it with scripts/verify.sh -Dargosy.long=true")
+@LongRun
 class AbusiveClientsIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(90);

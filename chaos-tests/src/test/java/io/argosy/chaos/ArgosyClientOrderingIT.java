@@ -14,6 +14,7 @@ import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SendReceipt;
 import io.argosy.client.Transaction;
 import io.argosy.client.TransactionDecision;
+import io.argosy.wire.testing.LongRun;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -28,18 +29,11 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Messages in order, for later and within transactions, from our own client, while the leader dies. */
-@Timeout(180)
 @ExtendWith(SharedCluster.class)
-@EnabledIfSystemProperty(
-        named = "argosy.long",
-        matches = "true",
-        disabledReason =
-                "SKIPPED: OrderingUnderFaultsTest and the history checker cover these guarantees; run it with scripts/verify.sh -Dargosy.long=true")
+@LongRun
 class ArgosyClientOrderingIT {
 
     private static final int GROUPS = 200;

@@ -9,6 +9,7 @@ import io.argosy.chaos.ProcessCluster.ScriptResult;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
+import io.argosy.wire.testing.LongRun;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -25,17 +26,12 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * Bits flip in any file of one replica: it is repaired from its peers, or does not start and names the way out. What
  * was flipped is never served, and no send fails.
  */
-@EnabledIfSystemProperty(
-        named = "argosy.long",
-        matches = "true",
-        disabledReason =
-                "SKIPPED: takes a minute, and the tests of raft/ damage files, too; run it with scripts/verify.sh -Dargosy.long=true")
+@LongRun
 class BitFlipIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

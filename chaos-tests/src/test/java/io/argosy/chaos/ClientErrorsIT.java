@@ -2,6 +2,7 @@ package io.argosy.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,18 +15,12 @@ import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Applications with the official clients for Node.js and Python see what docs/reference/errors.md says, and then end. */
-@Timeout(600)
 @ExtendWith(SharedCluster.class)
-@EnabledIfSystemProperty(
-        named = "argosy.long",
-        matches = "true",
-        disabledReason = "SKIPPED: each case is a process; run it with scripts/verify.sh -Dargosy.long=true")
+@LongRun
 class ClientErrorsIT {
 
     private static final String SECRET = "a-secret-of-all-these-users";

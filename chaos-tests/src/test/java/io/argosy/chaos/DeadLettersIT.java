@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -23,18 +24,11 @@ import org.apache.rocketmq.client.apis.message.MessageView;
 import org.apache.rocketmq.client.apis.producer.Producer;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The unmodified Java client, messages that always fail, and leaders that are killed meanwhile. */
-@Timeout(300)
 @ExtendWith(SharedCluster.class)
-@EnabledIfSystemProperty(
-        named = "argosy.long",
-        matches = "true",
-        disabledReason =
-                "SKIPPED: the judge holds this promise (J15, J16); run it with scripts/verify.sh -Dargosy.long=true")
+@LongRun
 class DeadLettersIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(90);

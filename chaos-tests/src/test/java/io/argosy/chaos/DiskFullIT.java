@@ -10,6 +10,7 @@ import io.argosy.client.SimpleConsumer;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.Status;
+import io.argosy.wire.testing.LongRun;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,17 +18,10 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** A log that may not grow further refuses messages, stores nothing of them, and serves what it has. */
-@Tag("alone")
-@EnabledIfSystemProperty(
-        named = "argosy.long",
-        matches = "true",
-        disabledReason =
-                "SKIPPED: the tests of raft/ fill disks, too; run it with scripts/verify.sh -Dargosy.long=true")
+@LongRun
 class DiskFullIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -3,22 +3,17 @@ package io.argosy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.wire.testing.LongRun;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A program that makes the calls of Apache Flink's RocketMQ sink with exactly-once delivery. */
-@Timeout(300)
 @ExtendWith(SharedCluster.class)
-@EnabledIfSystemProperty(
-        named = "argosy.long",
-        matches = "true",
-        disabledReason = "SKIPPED: waits for a checkpoint interval; run it with scripts/verify.sh -Dargosy.long=true")
+@LongRun
 class FlinkSinkIT {
 
     private static final String TOPIC = "flink-sink";

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
+import io.argosy.wire.testing.LongRun;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -17,17 +18,12 @@ import java.util.List;
 import java.util.Random;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Automatic bootstrap and replacement with real processes that share the files of {@code argosy cluster init}. */
-@EnabledIfSystemProperty(
-        named = "argosy.long",
-        matches = "true",
-        disabledReason = "SKIPPED: HostListClusterTest covers the main path; run it with scripts/verify.sh"
-                + " -Dargosy.long=true")
+@LongRun
 class HostListIT {
 
     private static final String TOPIC = "orders";

@@ -13,6 +13,7 @@ import io.argosy.client.Message;
 import io.argosy.client.PullConsumer;
 import io.argosy.embedded.PortBlockReservation;
 import io.argosy.raft.RaftConfig.ElectionTiming;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -41,20 +42,13 @@ import java.util.stream.IntStream;
 import org.apache.rocketmq.client.apis.message.MessageView;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Producers and consumers of all three kinds reach a broker group only through HAProxy, while the leader is killed ten
  * times. HAProxy runs with the configuration in {@code docs/operate/load-balancer.md}.
  */
-@Timeout(900)
-@EnabledIfSystemProperty(
-        named = "argosy.long",
-        matches = "true",
-        disabledReason = "SKIPPED: SharedAddressTest covers a shared address with a simple proxy; run it with"
-                + " scripts/verify.sh -Dargosy.long=true")
+@LongRun
 class LoadBalancerIT {
 
     private static final int KILLS = Integer.getInteger("argosy.kills", 10);

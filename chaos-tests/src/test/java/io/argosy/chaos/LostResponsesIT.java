@@ -12,6 +12,7 @@ import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.Resource;
 import io.argosy.wire.protocol.LeaseRenewalTerms;
+import io.argosy.wire.testing.LongRun;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
@@ -27,7 +28,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
@@ -35,10 +35,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * the bound, whether the receive goes to the leader, or a follower or a name server relays it.
  */
 @ExtendWith(SharedCluster.class)
-@EnabledIfSystemProperty(
-        named = "argosy.long",
-        matches = "true",
-        disabledReason = "SKIPPED: waits for real leases to expire; run it with scripts/verify.sh -Dargosy.long=true")
+@LongRun
 class LostResponsesIT {
 
     private static final String TOPIC = "lost-responses";

@@ -7,6 +7,7 @@ import io.argosy.chaos.ProcessCluster.ScriptResult;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
+import io.argosy.wire.testing.LongRun;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,16 +20,9 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Replicas come and go while sends go on, none of which fails. */
-@Timeout(600)
-@EnabledIfSystemProperty(
-        named = "argosy.long",
-        matches = "true",
-        disabledReason =
-                "SKIPPED: the tests of raft/ and tools/cli/ exchange replicas, too; run it with scripts/verify.sh -Dargosy.long=true")
+@LongRun
 class MembershipIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -4,22 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.chaos.MatrixConsumers.Kind;
 import io.argosy.chaos.OperatorMatrix.Command;
+import io.argosy.wire.testing.LongRun;
 import java.util.EnumSet;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** The whole {@link OperatorMatrix}, on one replica. */
-@Timeout(900)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@EnabledIfSystemProperty(
-        named = "argosy.long",
-        matches = "true",
-        disabledReason = "SKIPPED: takes minutes; run it with scripts/verify.sh -Dargosy.long=true")
+@LongRun
 class OperatorMatrixIT {
 
     private TestCluster cluster;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -33,7 +34,6 @@ import org.apache.rocketmq.client.apis.producer.SendReceipt;
 import org.apache.rocketmq.client.apis.producer.Transaction;
 import org.apache.rocketmq.client.apis.producer.TransactionResolution;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -43,6 +43,7 @@ import org.junit.jupiter.api.Timeout;
  * run: {@code -Dargosy.long=true -Dargosy.order.groups=10000 -Dargosy.order.consumers=50 -Dargosy.order.kills=5
  * -Dargosy.delayed=100000}.
  */
+@LongRun
 @Timeout(1200)
 class OrderAndDelayIT {
 
@@ -61,10 +62,6 @@ class OrderAndDelayIT {
 
     @BeforeAll
     static void startCluster() {
-        Assumptions.assumeTrue(
-                Boolean.getBoolean("argosy.long"),
-                "SKIPPED: the official client's messages in order, delayed and in transactions, which take minutes:"
-                        + " scripts/verify.sh -Dargosy.long=true");
         cluster = TestCluster.start("message-order");
         await().atMost(PATIENCE)
                 .until(() -> cluster.argosyResult("topic", "create", "steps", "--type", "fifo")

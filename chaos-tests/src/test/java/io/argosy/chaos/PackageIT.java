@@ -15,10 +15,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** What the archive holds, and that it runs without the checkout. */
-@Timeout(300)
 class PackageIT {
 
     private static final Path FOLDER = Path.of(System.getProperty("argosy.work"), "package");

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
+import io.argosy.wire.testing.LongRun;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,14 +14,9 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** A group that lost two of its three replicas goes on with the third, by force, and never mixes with the lost ones. */
-@EnabledIfSystemProperty(
-        named = "argosy.long",
-        matches = "true",
-        disabledReason =
-                "SKIPPED: QuorumLossTest and RaftServerTest cover forced recovery; run it with scripts/verify.sh -Dargosy.long=true")
+@LongRun
 class RecoverIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

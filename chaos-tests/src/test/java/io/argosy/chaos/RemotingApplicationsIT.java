@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.chaos.ClassicClient.Line;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;
@@ -15,20 +16,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * The Spring starter, the tools of operators, and what else applications do with classic clients, also while replicas
  * are killed.
  */
-@Timeout(900)
 @ExtendWith(SharedCluster.class)
-@EnabledIfSystemProperty(
-        named = "argosy.long",
-        matches = "true",
-        disabledReason = "SKIPPED: fetches Spring and takes minutes; run it with scripts/verify.sh -Dargosy.long=true")
+@LongRun
 class RemotingApplicationsIT {
 
     private static final String OLD = "4.9.8";

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -11,12 +12,9 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Classic clients and {@code mqadmin} with access keys, on a cluster with users. */
-@Timeout(300)
 @ExtendWith(SharedCluster.class)
 class RemotingPermissionsIT {
 
@@ -88,10 +86,7 @@ class RemotingPermissionsIT {
     }
 
     @Test
-    @EnabledIfSystemProperty(
-            named = "argosy.long",
-            matches = "true",
-            disabledReason = "SKIPPED: each command is a process; run it with scripts/verify.sh -Dargosy.long=true")
+    @LongRun
     void operatorsFindMessagesAndChangeTopicsAndGroupsWithMqadmin() {
         assertThat(ClassicClient.mqadmin(
                         cluster.endpoints(), "classic-shop", shop, "updateTopic", "-c", "argosy", "-t", "not-granted"))

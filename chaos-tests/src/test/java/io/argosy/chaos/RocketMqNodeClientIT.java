@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,7 +19,6 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The unmodified Node.js client, installed by npm; skipped, visibly, where Node.js is not there. */
@@ -60,11 +60,7 @@ class RocketMqNodeClientIT {
 
     /** Both consumers ask for two of three tags, and always fail with some messages, while the leader is killed. */
     @Test
-    @EnabledIfSystemProperty(
-            named = "argosy.long",
-            matches = "true",
-            disabledReason =
-                    "SKIPPED: the judge holds these promises (J16, J17, J19); run it with scripts/verify.sh -Dargosy.long=true")
+    @LongRun
     void nodeClientsFiltersFailuresAndSeeksHoldThroughAFailover() throws Exception {
         Set<String> wanted = new TreeSet<>();
         for (String group : List.of("node-pushed", "node-simple-2")) {

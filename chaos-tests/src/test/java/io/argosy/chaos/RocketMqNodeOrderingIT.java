@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,16 +14,11 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Messages in order, for later and within transactions, from the unmodified Node.js client, while the leader dies. */
 @ExtendWith(SharedCluster.class)
-@EnabledIfSystemProperty(
-        named = "argosy.long",
-        matches = "true",
-        disabledReason =
-                "SKIPPED: ChaosIT has these kinds of messages, RocketMqNodeClientIT this client; run it with scripts/verify.sh -Dargosy.long=true")
+@LongRun
 class RocketMqNodeOrderingIT {
 
     private static final int GROUPS = 8;

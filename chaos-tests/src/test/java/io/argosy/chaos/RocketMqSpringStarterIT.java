@@ -2,12 +2,11 @@ package io.argosy.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -16,12 +15,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * The sample of docs/guides/spring-boot.md with {@code rocketmq-v5-client-spring-boot-starter}, built and started as the page says.
  */
-@Timeout(900)
 @ExtendWith(SharedCluster.class)
-@EnabledIfSystemProperty(
-        named = "argosy.long",
-        matches = "true",
-        disabledReason = "SKIPPED: fetches Spring Boot; run it with scripts/verify.sh -Dargosy.long=true")
+@LongRun
 class RocketMqSpringStarterIT {
 
     private static final String BOOT_OF_SAMPLE = "3.5.16";

@@ -5,20 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.argosy.embedded.DevCluster;
 import io.argosy.embedded.DevPorts;
 import io.argosy.embedded.Superuser;
+import io.argosy.wire.testing.LongRun;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * The Argosy half of the side-by-side suite. {@link SideBySideRocketMqIT} is the other half. It runs alone, because the
- * clients have fixed timeouts of a few seconds, so {@code scripts/verify.sh} includes it only in the long run.
- */
-@Tag("alone")
+/** The Argosy half of the side-by-side suite. {@link SideBySideRocketMqIT} is the other half. */
+@LongRun
 class SideBySideIT {
 
     @Test

@@ -3,6 +3,7 @@ package io.argosy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -10,13 +11,12 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * The RocketMQ half of the side-by-side suite: runs the scenarios against a real broker, and compares the result with
  * the record that {@link SideBySideIT} relies on. {@code -Dargosy.golden=write} rewrites the record.
  */
-@EnabledIfSystemProperty(named = "argosy.long", matches = "true")
+@LongRun
 class SideBySideRocketMqIT {
 
     private static final String HEADER =

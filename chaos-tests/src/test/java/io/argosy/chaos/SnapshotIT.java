@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
+import io.argosy.wire.testing.LongRun;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,17 +17,10 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** A replica that was down while the others trimmed their logs is brought up by a snapshot, under load. */
-@Tag("alone")
-@EnabledIfSystemProperty(
-        named = "argosy.long",
-        matches = "true",
-        disabledReason =
-                "SKIPPED: the tests of raft/ install snapshots, too; run it with scripts/verify.sh -Dargosy.long=true")
+@LongRun
 class SnapshotIT {
 
     private static final String TOPIC = "snapshots";

@@ -2,21 +2,18 @@ package io.argosy.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.wire.testing.LongRun;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A server that cannot start safely says why and what to do, and exits with a code of its own. */
 @ExtendWith(SharedCluster.class)
-@EnabledIfSystemProperty(
-        named = "argosy.long",
-        matches = "true",
-        disabledReason = "SKIPPED: it starts a JVM for each case; run it with scripts/verify.sh -Dargosy.long=true")
+@LongRun
 class StartupErrorsIT {
 
     private static TestCluster cluster;

@@ -2,6 +2,7 @@ package io.argosy.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.wire.testing.LongRun;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -22,7 +23,7 @@ final class SuiteProgram {
     /** A regular expression that selects scenarios by name, for work on a few of them. */
     static final String SELECTION = System.getProperty("argosy.scenarios", ".*");
 
-    static final boolean LONG_RUN = Boolean.getBoolean("argosy.long");
+    static final boolean LONG_RUN = LongRun.ENABLED;
 
     private static final long TIMEOUT_MINUTES = LONG_RUN ? 15 : 4;
 

@@ -11,6 +11,7 @@ import io.argosy.cli.connection.ResolvedSubcommand;
 import io.argosy.embedded.PortBlockReservation;
 import io.argosy.raft.RaftConfig;
 import io.argosy.server.config.HostPort;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -213,8 +214,7 @@ final class TestCluster extends ProcessCluster {
 
     /** Only the long run uses the client's default request timeout of 3 s, which a busy machine can exceed. */
     static RocketMqClientFactory officialClient(String endpoints, boolean tls) {
-        return new RocketMqClientFactory(
-                endpoints, tls, Duration.ofSeconds(Boolean.getBoolean("argosy.long") ? 3 : 15));
+        return new RocketMqClientFactory(endpoints, tls, Duration.ofSeconds(LongRun.ENABLED ? 3 : 15));
     }
 
     /** A property that Maven sets. */

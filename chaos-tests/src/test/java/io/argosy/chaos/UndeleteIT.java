@@ -15,6 +15,7 @@ import io.argosy.client.QueueRef;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SimpleConsumer;
 import io.argosy.client.Transaction;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,16 +33,9 @@ import java.util.stream.IntStream;
 import org.apache.rocketmq.client.apis.ClientException;
 import org.apache.rocketmq.client.apis.message.MessageView;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** The wrong topic is deleted under load, all replicas are killed, and then it is brought back. */
-@Timeout(600)
-@EnabledIfSystemProperty(
-        named = "argosy.long",
-        matches = "true",
-        disabledReason =
-                "SKIPPED: the judge holds this promise (J24); run it with scripts/verify.sh -Dargosy.long=true")
+@LongRun
 class UndeleteIT {
 
     private static final Duration PATIENCE = Duration.ofMinutes(2);

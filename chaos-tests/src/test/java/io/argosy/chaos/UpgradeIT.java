@@ -10,6 +10,7 @@ import io.argosy.broker.state.feature.Feature;
 import io.argosy.client.ArgosyClient;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.testing.LongRun;
 import io.grpc.ManagedChannel;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -35,26 +36,21 @@ import org.apache.rocketmq.client.apis.consumer.PushConsumer;
 import org.apache.rocketmq.client.apis.producer.Producer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * A cluster of an earlier release is upgraded replica by replica, and then gets another secret,
  * while official clients work. No call fails, and nothing is lost.
  */
-@Timeout(300)
 class UpgradeIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final String TOPIC = "orders";
-    private static final String LONG_RUN =
-            "SKIPPED: the ordinary run upgrades from level 10; run it with scripts/verify.sh -Dargosy.long=true";
 
     /**
      * Clients as they come in the long run; else their calls outlast a pause of a process on a busy machine. Either way
      * a send has three attempts, and servers hold each for 2.5 s at most while no replica leads.
      */
-    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(Boolean.getBoolean("argosy.long") ? 3 : 15);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(LongRun.ENABLED ? 3 : 15);
 
     /** Starts brokers of the earlier release. */
     @SuppressWarnings("NullAway.Init") // Each test begins with it.
@@ -217,7 +213,7 @@ class UpgradeIT {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = LONG_RUN)
+    @LongRun
     void noCallFailsWhileServersAreUpdatedAndGetAnotherSecret() throws Exception {
         start(Release.LEVEL_7, "upgrade");
         now.argosy("topic", "create", TOPIC);
@@ -283,7 +279,7 @@ class UpgradeIT {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = LONG_RUN)
+    @LongRun
     void nothingChangesForClientsWithoutUsersAndTls() throws Exception {
         start(Release.LEVEL_7, "upgrade-open");
         try (Shop shop = new Shop(client(false))) {

@@ -12,6 +12,7 @@ import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SimpleConsumer;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,15 +32,9 @@ import org.apache.rocketmq.client.java.exception.UnauthorizedException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** A cluster that an earlier release has stored gets users, while its official clients go on. */
-@Timeout(400)
-@EnabledIfSystemProperty(
-        named = "argosy.long",
-        matches = "true",
-        disabledReason = "SKIPPED: takes minutes; run it with scripts/verify.sh -Dargosy.long=true")
+@LongRun
 class UsersIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(90);

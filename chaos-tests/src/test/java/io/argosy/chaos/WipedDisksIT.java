@@ -5,18 +5,14 @@ import static org.awaitility.Awaitility.await;
 
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
+import io.argosy.wire.testing.LongRun;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import org.apache.rocketmq.client.apis.producer.Producer;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Replicas that lost their disks have no say; a group that lost all of them begins from nothing. */
-@EnabledIfSystemProperty(
-        named = "argosy.long",
-        matches = "true",
-        disabledReason =
-                "SKIPPED: the tests of raft/ wipe disks, too; run it with scripts/verify.sh -Dargosy.long=true")
+@LongRun
 class WipedDisksIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.examples.ExamplesCluster;
 import io.argosy.examples.ExamplesCluster.Outcome;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +20,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -31,8 +31,6 @@ final class BackupGuidesTest {
 
     private static final String BACKUP = "docs/operate/backup-restore.md";
     private static final String STANDBY = "docs/operate/standby.md";
-    private static final String LONG_RUN =
-            "SKIPPED: starts many servers; run it with scripts/verify.sh -Dargosy.long=true";
     private static final Duration PATIENCE = Duration.ofSeconds(45);
 
     /** Matches what differs between runs in a page's output: an ellipsis, a time, a UUID, a duration or a size. */
@@ -64,7 +62,7 @@ final class BackupGuidesTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = LONG_RUN)
+    @LongRun
     void threeMachinesAreRestoredToATimeAndThenLoseTheirSite() throws Exception {
         deployWithBackup("mq1", "mq2", "mq3", "dr1", "dr2", "dr3");
         undoABadMessage();
@@ -79,7 +77,7 @@ final class BackupGuidesTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = LONG_RUN)
+    @LongRun
     void aDrillLeavesThePrimaryAloneAndAHandOverLosesNothing() throws Exception {
         deployWithBackup("mq1", "dr1", "drill1");
         follow(BACKUP, "Run a restore drill");
@@ -97,7 +95,7 @@ final class BackupGuidesTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = LONG_RUN)
+    @LongRun
     void aDevelopmentClusterIsRestoredToATime() throws Exception {
         List<Page.Block> blocks = Page.section(BACKUP, "Restore a development cluster");
         machines = new Machines(folder, List.of(Machines.LAPTOP));

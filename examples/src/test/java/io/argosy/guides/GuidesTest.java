@@ -8,6 +8,7 @@ import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.examples.ExamplesCluster;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,8 +17,6 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -25,7 +24,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Runs the commands and programs of the manual exactly as printed, from top to bottom. */
-@Timeout(180)
 @Execution(ExecutionMode.CONCURRENT)
 final class GuidesTest {
 
@@ -82,11 +80,7 @@ final class GuidesTest {
 
     /** Ends with the README's program again, to show that no guide leaves behind a setting that breaks it. */
     @Test
-    @EnabledIfSystemProperty(
-            named = "argosy.long",
-            matches = "true",
-            disabledReason =
-                    "SKIPPED: they have the commands of the English ones; run it with scripts/verify.sh -Dargosy.long=true")
+    @LongRun
     void theChineseGuidesRunOneAfterTheOther() throws Exception {
         try (ExamplesCluster cluster = ExamplesCluster.start(folder.resolve("cluster"));
                 Reader reader = new Reader(cluster, folder)) {

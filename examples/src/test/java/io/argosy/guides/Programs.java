@@ -3,6 +3,7 @@ package io.argosy.guides;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.client.ArgosyClient;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.lang.reflect.Constructor;
@@ -54,7 +55,7 @@ final class Programs {
     private static final Path TEST_KIT = Page.ROOT.resolve("client/junit/src/main/java");
 
     /** Each needs three replicas of its own, so the ordinary run only compiles them. */
-    private static final boolean RUNS_TESTS = Boolean.getBoolean("argosy.long");
+    private static final boolean RUNS_TESTS = LongRun.ENABLED;
 
     private final String endpoints;
     private final Path folder;

@@ -16,11 +16,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the parts of a release that need no build: the checks of its input, the SBOM and the workflow files. */
-@Timeout(120)
 final class ReleaseScriptsTest {
 
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();

@@ -10,13 +10,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** The alerts for Prometheus against series that its own tool plays to them. */
 final class AlertRulesTest {
 
     @Test
-    @Timeout(60)
     void alertsComeWhenTheyShouldAndOnlyThen() throws Exception {
         Promtool promtool = Promtool.find();
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.argosy.raft.mutants.SourceChange;
+import io.argosy.wire.testing.LongRun;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
@@ -15,7 +16,6 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -212,11 +212,7 @@ class AttemptMutantsTest {
 
     @ParameterizedTest
     @MethodSource("mutants")
-    @EnabledIfSystemProperty(
-            named = "argosy.long",
-            matches = "true",
-            disabledReason =
-                    "SKIPPED: loads the broker's classes for each mutant; run it with scripts/verify.sh -Dargosy.long=true")
+    @LongRun
     void isNoticed(Mutant mutant, @TempDir Path folder) throws Exception {
         SourceChange change = mutant.change();
         int dot = mutant.test.lastIndexOf('.');

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.fail;
 import io.argosy.raft.sim.SilentReplicas;
 import io.argosy.raft.sim.Violation;
 import io.argosy.raft.sim.World;
+import io.argosy.wire.testing.LongRun;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -17,12 +18,11 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class BrokerSeedsTest {
 
     private static final long FIRST = Long.getLong("argosy.firstSeed", 1);
-    private static final boolean LONG = Boolean.getBoolean("argosy.long");
 
     @Test
     @Tag("R59")
     void replicasOfTheBrokerEndInEqualStateWhateverBreaks() {
-        for (long seed = FIRST; seed < FIRST + (LONG ? 30 : 8); seed++) {
+        for (long seed = FIRST; seed < FIRST + (LongRun.ENABLED ? 30 : 8); seed++) {
             assertThatSeed(seed, BrokerWorkload.inMemory());
         }
     }
@@ -30,7 +30,7 @@ class BrokerSeedsTest {
     /** More of them: {@code scripts/simulate.sh --state rocksdb}. */
     @Test
     void rocksDbHoldsWhatTheMapsHoldWhateverBreaks() {
-        for (long seed = FIRST; seed < FIRST + (LONG ? 4 : 1); seed++) {
+        for (long seed = FIRST; seed < FIRST + (LongRun.ENABLED ? 4 : 1); seed++) {
             assertThatSeed(seed, BrokerWorkload.onRocksDb());
         }
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.wire.testing.LongRun;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,8 +18,6 @@ import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,11 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Takes a release through its life in a real control plane. The test acts as the kubelet: it reports scheduled pods as
  * ready, and completes their deletion.
  */
-@EnabledIfSystemProperty(
-        named = "argosy.long",
-        matches = "true",
-        disabledReason = "SKIPPED: starts a Kubernetes control plane; run it with scripts/verify.sh -Dargosy.long=true")
-@Timeout(600)
+@LongRun
 final class ChartControlPlaneIT {
 
     private static final String CORE = "/api/v1/namespaces/" + Helm.NAMESPACE;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.client.FaultInjectedClient.Sent;
 import io.argosy.client.sim.StoredLog.Stored;
+import io.argosy.wire.testing.LongRun;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -23,7 +24,7 @@ final class ClientFaultRecoveryTest {
     /** A call that waits for messages gives up after this, if no other replica leads. */
     private static final Duration LONG_POLLING = Duration.ofSeconds(23);
 
-    private static final int SEEDS = Integer.getInteger("argosy.seeds", Boolean.getBoolean("argosy.long") ? 25 : 10);
+    private static final int SEEDS = Integer.getInteger("argosy.seeds", LongRun.ENABLED ? 25 : 10);
     private static final int FIRST_SEED = Integer.getInteger("argosy.firstSeed", 1);
 
     @Test

@@ -30,10 +30,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
-import org.junit.jupiter.api.Timeout;
 
 /** Messages with a message group or a time. */
-@Timeout(180)
 final class OrderedSenderTest {
 
     private static final int GROUPS = 20;

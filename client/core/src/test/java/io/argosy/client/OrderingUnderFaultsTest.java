@@ -9,6 +9,7 @@ import io.argosy.client.sim.SimulatedGroup;
 import io.argosy.client.sim.SimulatedNetwork;
 import io.argosy.client.sim.Trouble;
 import io.argosy.client.sim.VirtualTime;
+import io.argosy.wire.testing.LongRun;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -27,7 +28,7 @@ import org.junit.jupiter.api.Test;
  */
 final class OrderingUnderFaultsTest {
 
-    private static final int SEEDS = Integer.getInteger("argosy.seeds", Boolean.getBoolean("argosy.long") ? 40 : 15);
+    private static final int SEEDS = Integer.getInteger("argosy.seeds", LongRun.ENABLED ? 40 : 15);
     private static final int FIRST_SEED = Integer.getInteger("argosy.firstSeed", 1);
     private static final int GROUPS = 7;
 

@@ -12,12 +12,10 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A pull consumer reaches a restored broker group before a leader lookup has returned the group's new UUID. */
-@Timeout(180)
 final class PullAfterRestoreTest {
 
     private static final QueueRef QUEUE = new QueueRef("t", "g1", 0);

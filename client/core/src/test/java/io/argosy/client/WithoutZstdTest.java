@@ -18,10 +18,8 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** A program that has excluded zstd-jni from its dependencies. */
-@Timeout(180)
 final class WithoutZstdTest {
 
     private static final String ARTIFACT = "com.github.luben:zstd-jni";

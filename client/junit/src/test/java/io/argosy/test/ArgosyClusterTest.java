@@ -20,6 +20,7 @@ import io.argosy.client.SendReceipt;
 import io.argosy.client.SimpleConsumer;
 import io.argosy.client.TopicOptions;
 import io.argosy.client.TransactionDecision;
+import io.argosy.wire.testing.LongRun;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -34,14 +35,12 @@ import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** What a test can do with its cluster. */
 @ArgosyTest
-@Timeout(300)
 final class ArgosyClusterTest {
 
-    private static final int KILLS = Boolean.getBoolean("argosy.long") ? 20 : 2;
+    private static final int KILLS = LongRun.ENABLED ? 20 : 2;
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final Duration HOUR = Duration.ofHours(1);
     private static final Duration TEN_MINUTES = Duration.ofMinutes(10);

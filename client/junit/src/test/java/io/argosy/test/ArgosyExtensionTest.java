@@ -13,6 +13,7 @@ import io.argosy.client.Producer;
 import io.argosy.client.PushConsumer;
 import io.argosy.embedded.EmbeddedBrokerGroup;
 import io.argosy.embedded.PortBlockReservation;
+import io.argosy.wire.testing.LongRun;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,8 +33,6 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
@@ -41,10 +40,7 @@ import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.junit.platform.launcher.listeners.TestExecutionSummary;
 
 /** Runs the classes of an application, as its build would, and looks at which clusters they got. */
-@Timeout(300)
 final class ArgosyExtensionTest {
-
-    private static final String LONG_RUN = "SKIPPED: more clusters; run it with scripts/verify.sh -Dargosy.long=true";
 
     private static final Map<String, ArgosyCluster> CLUSTERS = new LinkedHashMap<>();
     private static final List<Producer> LEFT_OPEN = new ArrayList<>();
@@ -170,7 +166,7 @@ final class ArgosyExtensionTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = LONG_RUN)
+    @LongRun
     void aClassCanHaveItsOwnAndADeadReplicaUsesUpTheSharedOne() {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
 
@@ -185,7 +181,7 @@ final class ArgosyExtensionTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = LONG_RUN)
+    @LongRun
     void aCleanClusterEndsWithTheRun() {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
 
@@ -197,7 +193,7 @@ final class ArgosyExtensionTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = LONG_RUN)
+    @LongRun
     void withoutJUnitCloseTellsOfAServerThatFailed() {
         ArgosyCluster cluster = ArgosyCluster.start();
         breakServers(cluster);
@@ -208,7 +204,7 @@ final class ArgosyExtensionTest {
 
     /** As those of a context that Spring keeps. */
     @Test
-    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = LONG_RUN)
+    @LongRun
     @SuppressWarnings("try") // Both end earlier if all goes well.
     void clientsOfAUsedClusterGoOnWithTheNextOne() throws InterruptedException {
         PortBlockReservation ports = PortBlockReservation.take(1);

@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -25,7 +24,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The two jars that applications get. The POM puts them on the class path, in place of the modules. */
 @ArgosyTest
-@Timeout(120)
 final class PackedJarsIT {
 
     private static final String LICENCES = "META-INF/(LICENSE|NOTICE|THIRD-PARTY|license/).*";

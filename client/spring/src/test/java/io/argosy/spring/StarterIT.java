@@ -20,7 +20,6 @@ import java.util.concurrent.CompletableFuture;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.health.contributor.HealthIndicator;
@@ -34,7 +33,6 @@ import org.springframework.test.context.BootstrapUtils;
 import org.springframework.test.context.MergedContextConfiguration;
 
 /** All that needs a cluster, on one: {@link Shop}, and small contexts that start or end in a way of their own. */
-@Timeout(180)
 @ArgosyTest
 @SpringBootTest(
         classes = Shop.class,

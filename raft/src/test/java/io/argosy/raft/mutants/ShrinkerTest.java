@@ -2,18 +2,14 @@ package io.argosy.raft.mutants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.wire.testing.LongRun;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** A failure that is made smaller is still the same failure; there must be one for that, so a mutant fails. */
-@EnabledIfSystemProperty(
-        named = "argosy.long",
-        matches = "true",
-        disabledReason =
-                "SKIPPED: it tests what is run once a seed has failed; run it with scripts/verify.sh -Dargosy.long=true")
+@LongRun
 class ShrinkerTest {
 
     @Test

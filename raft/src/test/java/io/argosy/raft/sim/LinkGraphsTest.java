@@ -3,6 +3,7 @@ package io.argosy.raft.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.raft.ReplicaId;
+import io.argosy.wire.testing.LongRun;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -34,7 +35,7 @@ class LinkGraphsTest {
         World world = World.calm(SIZE, 1);
         for (int graph = 0; graph < 1 << LINKS; graph++) {
             boolean chosen = graph % SIZE == leader && graph / SIZE % 4 == QUARTER;
-            if (!chosen && !Boolean.getBoolean("argosy.long")) {
+            if (!chosen && !LongRun.ENABLED) {
                 continue;
             }
             boolean[][] up = links(graph);

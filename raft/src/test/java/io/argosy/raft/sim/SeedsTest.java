@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.fail;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.argosy.raft.storage.Share;
+import io.argosy.wire.testing.LongRun;
 import java.util.EnumSet;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -16,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ExtendWith(SilentReplicas.class)
 class SeedsTest {
 
-    private static final long SEEDS = Boolean.getBoolean("argosy.long") ? 100 : 8;
+    private static final long SEEDS = LongRun.ENABLED ? 100 : 8;
 
     /** Among so many, each kind of fault happens. */
     private static final long ENOUGH_SEEDS = 100;
@@ -193,9 +194,7 @@ class SeedsTest {
     }
 
     private static void assertThatSampledSeed(long seed) {
-        assumeTrue(
-                Share.takes(seed, 4),
-                "SKIPPED: one of several seeds of this test; run it with scripts/verify.sh -Dargosy.long=true");
+        assumeTrue(Share.takes(seed, 4), LongRun.SKIP_REASON);
         assertThatSeed(seed, AS_THEY_RAN);
     }
 

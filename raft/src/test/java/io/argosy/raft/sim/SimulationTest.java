@@ -2,6 +2,7 @@ package io.argosy.raft.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.wire.testing.LongRun;
 import java.util.Arrays;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -14,7 +15,7 @@ class SimulationTest {
 
     static LongStream seeds() {
         long first = Long.getLong("argosy.firstSeed", 1);
-        return LongStream.range(first, first + Long.getLong("sim.seeds", Boolean.getBoolean("argosy.long") ? 50 : 8));
+        return LongStream.range(first, first + Long.getLong("sim.seeds", LongRun.ENABLED ? 50 : 8));
     }
 
     @ParameterizedTest

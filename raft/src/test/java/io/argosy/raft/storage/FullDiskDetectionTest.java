@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.argosy.raft.storage.Disk.DiskFile;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -71,7 +72,7 @@ class FullDiskDetectionTest {
     private Map<String, String> germanEnvironment() throws Exception {
         assumeTrue(Files.exists(Path.of("/usr/share/i18n/locales/de_DE")), "this system cannot make a German locale");
         // Compiling a UTF-8 locale takes seconds.
-        String charset = Boolean.getBoolean("argosy.long") ? "UTF-8" : "ISO-8859-1";
+        String charset = LongRun.ENABLED ? "UTF-8" : "ISO-8859-1";
         String locale = "de_DE." + charset;
         run(
                 Map.of(),

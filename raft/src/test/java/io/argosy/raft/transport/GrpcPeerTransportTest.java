@@ -43,9 +43,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
 class GrpcPeerTransportTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

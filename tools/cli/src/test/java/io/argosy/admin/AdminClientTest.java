@@ -22,13 +22,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /** {@code --timeout} is taken once, in whichever way replicas are silent. Time is virtual, and no channel connects. */
-@Timeout(60)
 final class AdminClientTest {
 
     private static final Duration TIMEOUT = Duration.ofHours(1);

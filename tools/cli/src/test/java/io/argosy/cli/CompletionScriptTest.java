@@ -9,11 +9,9 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the completion script in Bash. A shell function replaces the CLI, and records its arguments. */
-@Timeout(60)
 final class CompletionScriptTest {
 
     private static final String PRESS_TAB = """

@@ -45,14 +45,12 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine.ParseResult;
 
 /**
  * Each kind of trouble reaches {@code cluster status}, {@code group explain}, the overview, the menu and the alerts.
  */
-@Timeout(300)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class HealthIssueCoverageTest {
 

@@ -15,11 +15,9 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A name server without brokers, as after an outage: an empty list would be a false answer. */
-@Timeout(120)
 final class NoBrokersTest {
 
     private static final List<String> COMMANDS = List.of(

@@ -13,11 +13,9 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The cluster gets another secret while its users go on. */
-@Timeout(120)
 final class RekeyTest {
 
     private static final String NEXT = "6".repeat(64);

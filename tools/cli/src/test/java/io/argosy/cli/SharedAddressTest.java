@@ -52,14 +52,12 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Three replicas behind one address. The balancer sends every connection to the same follower, which is the worst that
  * an algorithm can do. {@code LoadBalancerIT} repeats this with HAProxy, real processes and RocketMQ's clients.
  */
-@Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class SharedAddressTest {

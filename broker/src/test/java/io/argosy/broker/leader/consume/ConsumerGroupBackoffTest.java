@@ -19,6 +19,7 @@ import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.wire.testing.LongRun;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -36,8 +37,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A group in which everything fails waits, and makes no dead letters. */
 class ConsumerGroupBackoffTest extends ConsumersOfAGroup {
-
-    private static final boolean LONG = Boolean.getBoolean("argosy.long");
 
     private final List<Program> programs = new ArrayList<>();
     private final List<Message> got = new ArrayList<>();
@@ -132,8 +131,8 @@ class ConsumerGroupBackoffTest extends ConsumersOfAGroup {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aNightWithoutADatabaseCostsNoDeadLetter(boolean push) {
-        int messages = LONG ? 10_000 : 300;
-        int hours = LONG ? 8 : 2; // All attempts of a push consumer take 1 h 46 min.
+        int messages = LongRun.ENABLED ? 10_000 : 300;
+        int hours = LongRun.ENABLED ? 8 : 2; // All attempts of a push consumer take 1 h 46 min.
         publish(messages);
         Program program = new Program("c", push);
         long began = loop.millis();

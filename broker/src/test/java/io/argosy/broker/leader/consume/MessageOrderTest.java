@@ -20,6 +20,7 @@ import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.SystemProperties;
+import io.argosy.wire.testing.LongRun;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -274,7 +275,7 @@ class MessageOrderTest extends ConsumersOfAGroup {
     /** Four of sixteen, others with each commit; all in the long run. */
     static IntStream seeds() {
         long quarter = Math.floorMod(Long.getLong("argosy.firstSeed", 1), 4);
-        return IntStream.rangeClosed(1, 16).filter(seed -> Boolean.getBoolean("argosy.long") || seed % 4 == quarter);
+        return IntStream.rangeClosed(1, 16).filter(seed -> LongRun.ENABLED || seed % 4 == quarter);
     }
 
     /** Consumers that work, fail, die and come back; messages all the while; leaders that die. */

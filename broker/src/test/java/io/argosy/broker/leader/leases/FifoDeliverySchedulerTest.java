@@ -6,6 +6,7 @@ import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.QueueProgress;
+import io.argosy.wire.testing.LongRun;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -55,7 +56,7 @@ class FifoDeliverySchedulerTest extends SubscriptionAlone {
 
     /** Six in a row have each size of memory with few and with many groups. Which six depends on the commit. */
     static IntStream seeds() {
-        if (Boolean.getBoolean("argosy.long")) {
+        if (LongRun.ENABLED) {
             return IntStream.rangeClosed(1, 20);
         }
         int first = 1 + (int) (Long.getLong("argosy.firstSeed", 0) % 15);

@@ -8,6 +8,7 @@ import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.server.session.ClientKey;
+import io.argosy.wire.testing.LongRun;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -21,10 +22,10 @@ import org.junit.jupiter.api.Test;
 class LongBacklogsTest extends SubscriptionAlone {
 
     /** More than are handed out above a queue's base when memory is short. */
-    private static final int MESSAGES = Boolean.getBoolean("argosy.long") ? 3_000_000 : 1_100_000;
+    private static final int MESSAGES = LongRun.ENABLED ? 3_000_000 : 1_100_000;
 
     /** For tests whose bounds are proportional to the length of the backlog. */
-    private static final int FEWER_MESSAGES = Boolean.getBoolean("argosy.long") ? MESSAGES : MESSAGES / 5;
+    private static final int FEWER_MESSAGES = LongRun.ENABLED ? MESSAGES : MESSAGES / 5;
 
     private static final int LOOK_MESSAGES = 65_536;
     private static final int LOOK_GROUPS = 4096;

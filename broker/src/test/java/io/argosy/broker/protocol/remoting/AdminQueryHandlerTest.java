@@ -48,10 +48,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** What {@code mqadmin} and the dashboard are told by the leader, which is replica 1. */
-@Timeout(60)
 class AdminQueryHandlerTest {
 
     private static final String OFFSET_ID = new OffsetMessageIds.Id(HostAddress.NONE, 7).text();

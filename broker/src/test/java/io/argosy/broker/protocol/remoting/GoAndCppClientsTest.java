@@ -49,12 +49,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Sends the frames of the Go and C++ remoting clients to replica 2. Replica 3 also accepts remoting clients. */
-@Timeout(60)
 class GoAndCppClientsTest {
 
     private static final int PULL = 11;

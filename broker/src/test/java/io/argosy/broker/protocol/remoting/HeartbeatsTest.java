@@ -46,12 +46,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What clients say of their groups, at a broker whose leader refuses the group {@code foreign}. */
-@Timeout(60)
 class HeartbeatsTest {
 
     private static final int HEARTBEAT = 34;

@@ -37,10 +37,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** The changes of {@code mqadmin} and the offsets of remoting consumers, at a follower. */
-@Timeout(60)
 class OperatorChangesTest {
 
     private static final int RESET_OFFSETS = 220;

@@ -30,13 +30,11 @@ import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * What a broker answers to classic clients: which replicas they ask next, and small messages of official clients that
  * become large.
  */
-@Timeout(60)
 class RemotingResponsesTest {
 
     private static final int MIB = 1 << 20;

@@ -39,13 +39,11 @@ import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The work that a send of a remoting client can cause, and the codes with which it is rejected. */
-@Timeout(60)
 class SendLimitsTest {
 
     private static final Map<String, String> COMPRESSED = sendFields("t", "sysFlag", "1");

@@ -3,6 +3,7 @@ package io.argosy.broker.simulation.leading;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.raft.sim.SilentReplicas;
+import io.argosy.wire.testing.LongRun;
 import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -13,7 +14,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class HistoryCheckerSeedsTest {
 
     /** Others with each commit. More of them: {@code scripts/simulate.sh --judge --minutes 10 --jobs 2}. */
-    private static final int SEEDS = Boolean.getBoolean("argosy.long") ? 200 : 50;
+    private static final int SEEDS = LongRun.ENABLED ? 200 : 50;
 
     /** Seeds that have exposed a bug in the broker or in the history checker. */
     private static final long[] MENDED = {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.fail;
 
 import io.argosy.broker.simulation.judge.Rule;
 import io.argosy.raft.mutants.SourceChange;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.util.Arrays;
@@ -13,7 +14,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -489,10 +489,7 @@ class PlantedBugDetectionTest {
 
     @ParameterizedTest
     @MethodSource("faults")
-    @EnabledIfSystemProperty(
-            named = "argosy.long",
-            matches = "true",
-            disabledReason = "tests the history checker, not the broker; run it with -Dargosy.long=true")
+    @LongRun
     void isFound(Fault fault) throws Exception {
         Method violatedRule = fault.load().loadClass(Exam.class.getName()).getMethod("violatedRule", long.class);
 

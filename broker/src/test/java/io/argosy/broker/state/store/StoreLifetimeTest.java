@@ -20,13 +20,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiPredicate;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** No order of calls reaches freed native memory. Without the guard, these tests crash the JVM. */
-@Timeout(120)
 final class StoreLifetimeTest {
 
     private static final long MEMORY_BYTES = 8 << 20;

@@ -23,7 +23,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 class S3StoreTest extends ObjectStoreContract {
@@ -80,7 +79,6 @@ class S3StoreTest extends ObjectStoreContract {
     }
 
     @Test
-    @Timeout(60)
     void requestToAServerThatNeverRespondsEndsAtItsDeadline() throws IOException {
         try (ServerSocket silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress());
                 ObjectStore stalled =

@@ -44,11 +44,9 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clients that check the certificate of a server, and show one of their own. */
-@Timeout(60)
 final class ClientTlsTest {
 
     private static final SecureRandom RANDOM = new SecureRandom();

@@ -53,11 +53,9 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.StandardConstants;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Servers and callers with one secret, with two while it is being changed, and strangers. */
-@Timeout(60)
 class PeerTlsTest {
 
     private static final SecureRandom RANDOM = new SecureRandom();

@@ -35,12 +35,10 @@ import javax.net.ssl.X509TrustManager;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Frames over real connections to a port that takes gRPC, too. */
-@Timeout(60)
 class RemotingListenerTest {
 
     private static final RouteSource.BrokerGroup GROUP = new RouteSource.BrokerGroup(

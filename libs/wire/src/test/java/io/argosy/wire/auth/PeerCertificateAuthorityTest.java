@@ -51,11 +51,9 @@ import javax.net.ssl.SSLSession;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Servers with certificates of an authority, beside those that make their own, and without them. */
-@Timeout(60)
 class PeerCertificateAuthorityTest {
 
     private static final SecureRandom RANDOM = new SecureRandom();

@@ -27,11 +27,9 @@ import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The backup of a cluster with two broker groups, from enabling it to a take-over. */
-@Timeout(300)
 final class BackupCommandsTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

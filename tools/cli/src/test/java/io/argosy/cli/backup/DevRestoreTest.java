@@ -18,6 +18,7 @@ import io.argosy.embedded.DevBackup;
 import io.argosy.embedded.DevCluster;
 import io.argosy.embedded.DevPorts;
 import io.argosy.embedded.PortBlockReservation;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,11 +28,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The backup of {@code argosy dev}, and the restore behind {@code --restore-to}. */
-@EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = "slow: -Dargosy.long=true")
+@LongRun
 @SuppressWarnings("try") // A DevBackup works in the background until it is closed.
 class DevRestoreTest {
 

@@ -26,6 +26,7 @@ import io.argosy.client.SimpleConsumer;
 import io.argosy.client.Transaction;
 import io.argosy.client.TransactionDecision;
 import io.argosy.raft.node.FatalErrorHandler;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +40,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Restores a broker group to a time, with the commands that an operator uses. */
@@ -132,7 +132,7 @@ class RestoreTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = "slow: -Dargosy.long=true")
+    @LongRun
     void historyMatchesAtEachTimeAfterFailoversAndTrims() throws Exception {
         try (Site site = new Site(root, "site", 1)) {
             List<Instant> times = new ArrayList<>();
@@ -185,7 +185,7 @@ class RestoreTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = "slow: -Dargosy.long=true")
+    @LongRun
     void twoBrokerGroupsReturnToTheSameTime() throws Exception {
         try (Site site = new Site(root, "site", 2)) {
             site.create().succeed("topic", "create", "orders", "--queues", "2", "--broker-group", "g1,g2");
@@ -229,7 +229,7 @@ class RestoreTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = "slow: -Dargosy.long=true")
+    @LongRun
     void aWrongTimeADamagedObjectAndMissingReplicasStopTheRestoreAndAreNamed() throws Exception {
         try (Site site = new Site(root, "site", 1)) {
             Instant time;

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.argosy.cli.groups.RemotingSocket;
 import io.argosy.cli.groups.RemotingSocket.Response;
 import io.argosy.client.ArgosyClient;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,13 +28,10 @@ import org.apache.rocketmq.client.apis.message.Message;
 import org.apache.rocketmq.client.apis.message.MessageView;
 import org.apache.rocketmq.client.apis.producer.Producer;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Moves broker groups to a standby site while RocketMQ clients use them. */
-@Timeout(300)
-@EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = "slow: -Dargosy.long=true")
+@LongRun
 class RocketMqHandOverTest {
 
     private static final int REMOTING_SEND = 10;

@@ -15,6 +15,7 @@ import io.argosy.cli.backup.StoredMessages.Place;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Compression;
 import io.argosy.client.Producer;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -31,13 +32,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs a broker group with an encrypted backup on S3Proxy. */
-@Timeout(300)
-@EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = "slow: -Dargosy.long=true")
+@LongRun
 class S3BackupTest {
 
     private static final String URL = "s3://" + S3ProxyServer.BUCKET + "/prod";

@@ -20,6 +20,7 @@ import io.argosy.client.Compression;
 import io.argosy.client.Producer;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.QueueRef;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -36,11 +37,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Follows a backup with a standby site, and promotes it. */
-@EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = "slow: -Dargosy.long=true")
+@LongRun
 class StandbyTest {
 
     private static final Optional<Instant> NEWEST = Optional.empty();

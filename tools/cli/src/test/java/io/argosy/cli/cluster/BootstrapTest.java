@@ -23,11 +23,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code raft bootstrap}, as a script calls it that has just started the brokers. */
-@Timeout(180)
 final class BootstrapTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

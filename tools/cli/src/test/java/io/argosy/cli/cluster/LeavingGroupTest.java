@@ -45,11 +45,9 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Of two broker groups of one replica each, g1 leaves the cluster. */
-@Timeout(240)
 final class LeavingGroupTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 

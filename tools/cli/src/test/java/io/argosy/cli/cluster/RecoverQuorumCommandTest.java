@@ -17,11 +17,9 @@ import java.util.List;
 import java.util.SortedMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the instructions that {@code argosy raft recover} prints after a recovery. */
-@Timeout(180)
 final class RecoverQuorumCommandTest {
 
     @TempDir

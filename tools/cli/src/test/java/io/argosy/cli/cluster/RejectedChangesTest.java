@@ -41,7 +41,6 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -52,7 +51,6 @@ import picocli.CommandLine.Mixin;
  * timing, such as a lagging learner or a change in flight, are tested by {@code MembershipRejectionTextsTest} in
  * {@code raft/}.
  */
-@Timeout(300)
 final class RejectedChangesTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

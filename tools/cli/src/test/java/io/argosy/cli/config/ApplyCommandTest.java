@@ -11,6 +11,7 @@ import io.argosy.cli.TestClusters;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.SimpleConsumer;
 import io.argosy.embedded.DevCluster;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +26,6 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code argosy export} and {@code argosy apply} against one cluster with two broker groups. */
@@ -34,7 +34,6 @@ import org.junit.jupiter.api.io.TempDir;
 final class ApplyCommandTest {
 
     private static final String SECRET = "a-secret-that-no-export-shows";
-    private static final String LONG_RUN_ONLY = "SKIPPED: run it with scripts/verify.sh -Dargosy.long=true";
 
     private Path folder;
     private DevCluster cluster;
@@ -198,7 +197,7 @@ final class ApplyCommandTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = LONG_RUN_ONLY)
+    @LongRun
     void omittedSettingsStayAndListedOnesCanReturnToTheirDefaults() throws IOException {
         ok(apply("""
                 groups: {mail: {attempts: 30, delays: 5s, ack-timeout: 1m, if-all-fail: go-on, keep-filters: 1h}}
@@ -275,7 +274,7 @@ final class ApplyCommandTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = LONG_RUN_ONLY)
+    @LongRun
     void aRerunCompletesATopicThatOnlyOneOfItsBrokerGroupsCreated() throws IOException {
         argosy("topic create half --queues 3 --broker-group g2");
         String file = "topics: {half: {queues: 7, broker-group: [g2, g1], permission: write}}";

@@ -30,14 +30,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /** Setup mistakes of remoting clients against a running cluster: what the clients get, and what operators see. */
-@Timeout(300)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class RemotingSetupTest {
 

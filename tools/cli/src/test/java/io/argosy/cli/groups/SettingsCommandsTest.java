@@ -26,6 +26,7 @@ import io.argosy.embedded.DevCluster;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.DeleteGroupRequest;
 import io.argosy.proto.v1.GaugeValue;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -37,15 +38,12 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /** Commands that change what a group stores, against a real cluster in this process. */
-@Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class SettingsCommandsTest {
 
@@ -390,10 +388,7 @@ final class SettingsCommandsTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(
-            named = "argosy.long",
-            matches = "true",
-            disabledReason = "outlasts a 30-second lease: -Dargosy.long=true")
+    @LongRun
     void aPushConsumerKeepsItsMessageBeyondOneLease() {
         CountDownLatch finish = new CountDownLatch(1);
         AtomicInteger deliveries = new AtomicInteger();
@@ -436,10 +431,7 @@ final class SettingsCommandsTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(
-            named = "argosy.long",
-            matches = "true",
-            disabledReason = "SKIPPED: clients look again every 30 s; run it with scripts/verify.sh -Dargosy.long=true")
+    @LongRun
     void aFilterIsDroppedOnlyIfItIsThereAndNoConsumerHasIt() {
         try (Producer producer = client.producer().build();
                 SimpleConsumer consumer = client.simpleConsumer("choosers")

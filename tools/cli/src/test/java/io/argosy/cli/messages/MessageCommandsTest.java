@@ -17,6 +17,7 @@ import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.client.PushConsumer;
 import io.argosy.embedded.DevCluster;
+import io.argosy.wire.testing.LongRun;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -35,14 +36,11 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * {@code produce} and {@code consume} say what they did, and do what they say, against a real cluster in this process.
  */
-@Timeout(240)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class MessageCommandsTest {
 
@@ -339,11 +337,7 @@ final class MessageCommandsTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(
-            named = "argosy.long",
-            matches = "true",
-            disabledReason =
-                    "SKIPPED: a reader looks for new queues every 30 s; run it with scripts/verify.sh -Dargosy.long=true")
+    @LongRun
     void aReaderOfAllQueuesAlsoReadsThoseThatTheTopicGetsLater() {
         assertThat(run("topic", "create", "grown", "--queues", "1").code()).isZero();
         assertThat(run("produce", "grown", "-m", "before").code()).isZero();

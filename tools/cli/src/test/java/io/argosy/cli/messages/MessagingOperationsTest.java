@@ -17,6 +17,7 @@ import io.argosy.client.PullConsumer;
 import io.argosy.client.PushConsumer;
 import io.argosy.client.TransactionDecision;
 import io.argosy.embedded.DevCluster;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,12 +34,9 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Operators see and change what waits, fails and grows, while clients work. */
-@Timeout(300)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class MessagingOperationsTest {
 
@@ -203,10 +201,7 @@ final class MessagingOperationsTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(
-            named = "argosy.long",
-            matches = "true",
-            disabledReason = "SKIPPED: clients look again every 30 s; run it with scripts/verify.sh -Dargosy.long=true")
+    @LongRun
     void runningClientsUseAddedQueues() {
         assertThat(run("topic", "create", "growing", "--queues", "2").code()).isZero();
         Set<String> read = new HashSet<>();

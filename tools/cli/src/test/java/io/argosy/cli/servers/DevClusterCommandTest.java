@@ -7,10 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.nio.file.Path;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** The arguments and the output of {@code argosy dev}. */
-@Timeout(60)
 final class DevClusterCommandTest {
 
     @Test

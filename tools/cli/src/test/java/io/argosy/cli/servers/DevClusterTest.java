@@ -37,11 +37,9 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The client and the commands against a real cluster in this process. */
-@Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class DevClusterTest {
 

@@ -24,11 +24,9 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Users and rights, as an operator brings them into a cluster that runs, and as its clients see that. */
-@Timeout(180)
 final class AccessControlCommandsTest {
 
     @TempDir

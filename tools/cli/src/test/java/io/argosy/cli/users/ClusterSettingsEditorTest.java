@@ -14,11 +14,9 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Users and rights are changed while their home, or another broker group, has trouble. */
-@Timeout(120)
 final class ClusterSettingsEditorTest {
 
     @TempDir

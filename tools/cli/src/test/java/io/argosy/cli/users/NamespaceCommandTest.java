@@ -18,11 +18,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A namespace gets topics of its own, as an operator does that. */
-@Timeout(180)
 final class NamespaceCommandTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -21,11 +21,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Operators that are users, and have no cluster secret. Access control is off: their rights count all the same. */
-@Timeout(180)
 final class OperatorUsersTest {
 
     @TempDir

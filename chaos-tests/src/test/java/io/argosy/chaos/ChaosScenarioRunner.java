@@ -14,33 +14,21 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
-/** Each scenario of {@code scripts/chaos.sh}, with each of its faults once: no promise is broken. */
-@Tag("alone")
-@EnabledIfSystemProperty(
-        named = "argosy.long",
-        matches = "true",
-        disabledReason =
-                "SKIPPED: each scenario needs the whole machine for minutes; run it with scripts/verify.sh -Dargosy.long=true")
-class ChaosIT {
+/** Runs a scenario of {@code scripts/chaos.sh} with each of its faults once. A failed run keeps its directory. */
+final class ChaosScenarioRunner {
 
-    @AutoClose
-    private final PortBlockReservation claim = TestCluster.claimPorts();
+    private ChaosScenarioRunner() {}
 
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "S1", "S2", "S3", "S4", "S5", "S6", "S7", "S8", "S9", "S10", "S11", "S12", "S13", "S14", "S15", "S16",
-                "S17"
-            })
-    void noPromiseIsBroken(String scenario) throws IOException {
-        Path folder = Path.of(TestCluster.required("argosy.work")).resolve("chaos");
+    static void assertNoViolation(String scenario) throws IOException {
+        try (PortBlockReservation claim = TestCluster.claimPorts()) {
+            run(scenario, claim);
+        }
+    }
+
+    private static void run(String scenario, PortBlockReservation claim) throws IOException {
+        Path folder = Path.of(TestCluster.required("argosy.work")).resolve("chaos-" + scenario);
         RunDirectoryCleaner.delete(folder);
 
         List<String> options = new ArrayList<>(List.of(
