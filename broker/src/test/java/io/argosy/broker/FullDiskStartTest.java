@@ -3,13 +3,13 @@ package io.argosy.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.raft.FreePort;
 import io.argosy.raft.storage.DiskFullException;
 import io.argosy.raft.storage.FileSystemDisk;
 import io.argosy.raft.storage.ForwardingDisk;
 import io.argosy.server.config.HostPort;
 import io.argosy.server.process.ExitCode;
 import io.argosy.server.process.ServerStartException;
+import io.argosy.wire.testing.FreePort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

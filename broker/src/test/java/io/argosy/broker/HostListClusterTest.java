@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.raft.FreePort;
 import io.argosy.raft.RaftConfig.ElectionTiming;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.node.FatalErrorHandler;
@@ -14,6 +13,7 @@ import io.argosy.server.config.ConfigSources;
 import io.argosy.server.config.ResolvedConfig;
 import io.argosy.server.process.ExitCode;
 import io.argosy.server.process.ServerStartException;
+import io.argosy.wire.testing.FreePort;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.net.URI;

@@ -2,6 +2,7 @@ package io.argosy.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.wire.testing.FreePort;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 

@@ -2,7 +2,6 @@ package io.argosy.raft.node;
 
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.raft.FreePort;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.MajorityWallClock;
 import io.argosy.raft.ProposeResult;
@@ -17,6 +16,7 @@ import io.argosy.raft.transport.PeerTransport;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.auth.PeerCredentials;
 import io.argosy.wire.grpc.DeferredServiceRegistry;
+import io.argosy.wire.testing.FreePort;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;

@@ -2,7 +2,6 @@ package io.argosy.raft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.raft.FreePort;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.ProposeResult;
 import io.argosy.raft.RaftAdminResult;
@@ -11,6 +10,7 @@ import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.storage.DiskReplicaStore;
 import io.argosy.raft.storage.FaultyDisk;
+import io.argosy.wire.testing.FreePort;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;

@@ -1,6 +1,6 @@
 package io.argosy.raft.transport;
 
-import io.argosy.raft.FreePort;
+import io.argosy.wire.testing.FreePort;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -1,8 +1,8 @@
 package io.argosy.broker.protocol.rocketmq;
 
-import io.argosy.raft.FreePort;
 import io.argosy.raft.ReplicaId;
 import io.argosy.server.listener.ClientPortTls;
+import io.argosy.wire.testing.FreePort;
 import io.argosy.wire.tls.SelfSignedCertificate;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;

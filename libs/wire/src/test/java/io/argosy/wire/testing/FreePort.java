@@ -1,0 +1,64 @@
+package io.argosy.wire.testing;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Allocates ports for listeners whose addresses must be known before they start. No other test process takes such a
+ * port, even while its listener is stopped, and no port is returned twice.
+ *
+ * <p>A process claims small blocks on demand, by keeping the first port of each bound until it exits. The number of
+ * ports in use therefore depends on the tests, and hardly on the number of processes. The range is below that of whole
+ * clusters ({@code PortBlockReservation}) and the ephemeral ports.
+ */
+public final class FreePort {
+
+    private static final int FIRST = 12_000;
+    private static final int END = 18_000;
+    private static final int BLOCK = 20;
+    private static final FreePort OF_THIS_PROCESS = new FreePort();
+
+    private final List<ServerSocket> claims = new ArrayList<>();
+    private int next;
+
+    FreePort() {}
+
+    public static InetSocketAddress address() {
+        return new InetSocketAddress(InetAddress.getLoopbackAddress(), OF_THIS_PROCESS.allocate());
+    }
+
+    synchronized int allocate() {
+        while (true) {
+            if (next % BLOCK == 0) {
+                next = claimBlock() + 1;
+            }
+            try (ServerSocket probe = new ServerSocket(next++, 1, InetAddress.getLoopbackAddress())) {
+                return probe.getLocalPort();
+            } catch (IOException usedByAnotherProgram) {
+                // Try the next port.
+            }
+        }
+    }
+
+    private int claimBlock() {
+        for (int port = FIRST; port < END; port += BLOCK) {
+            try {
+                claims.add(new ServerSocket(port, 1, InetAddress.getLoopbackAddress()));
+                return port;
+            } catch (IOException claimed) {
+                // Try the next block.
+            }
+        }
+        throw new IllegalStateException("all ports from " + FIRST + " to " + END + " are claimed by running tests");
+    }
+
+    synchronized void releaseAll() throws IOException {
+        for (ServerSocket claim : claims) {
+            claim.close();
+        }
+    }
+}
