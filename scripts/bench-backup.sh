@@ -59,6 +59,7 @@ done
 [ -z "$idle_poll" ] || command -v chrt >/dev/null || refuse "--idle-poll needs the program chrt from util-linux"
 require_own_folder "$dir"
 
+require_linux "$scripts"
 . scripts/toolchain.sh
 ensure_toolchain
 . scripts/build.sh

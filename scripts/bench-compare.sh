@@ -56,6 +56,7 @@ done
 [ -z "$baseline" ] || options+=(--baseline "$baseline")
 [ "$publish" = no ] || options+=(--publish)
 
+require_linux "$scripts"
 . scripts/toolchain.sh
 ensure_toolchain
 . scripts/build.sh

@@ -48,6 +48,7 @@ for part in ${parts//,/ }; do
 done
 require_own_folder "$dir"
 
+require_linux "$scripts"
 . scripts/toolchain.sh
 ensure_toolchain
 . scripts/build.sh

@@ -91,6 +91,7 @@ case $command in
     [ -z "$target" ] || { echo "$command takes no argument, not \"$target\"; see $self --help" >&2; exit 2; } ;;
 esac
 [[ $group =~ ^[A-Za-z0-9_-]*$ ]] || { echo "--group takes letters, digits, - and _, not $group" >&2; exit 2; }
+require_linux "$scripts"
 # shape_of DIR KEY: prints a setting that the first start of the cluster in DIR recorded.
 shape_of() { (cluster_group=g1 cluster_beside='' && . "$1/cluster.env" && echo "${!2}"); }
 if [ -n "$beside" ]; then

@@ -132,3 +132,18 @@ speak_utf8() {
   LC_ALL=${LC_ALL:-C.UTF-8}
   export LC_ALL
 }
+
+# require_linux SCRIPT_DIRECTORY: exits with advice unless this system can run a cluster of separate processes.
+require_linux() {
+  lacking=''
+  for program in setsid timeout; do command -v "$program" >/dev/null 2>&1 || lacking="$lacking, $program"; done
+  [ -r /proc/self/stat ] || lacking="$lacking, /proc"
+  [ -n "$lacking" ] || return 0
+  {
+    echo "${0##*/} needs Linux. This system lacks: ${lacking#, }."
+    echo "Use a Linux container or virtual machine, or run three replicas in one process:"
+    [ ! -f "$1/../pom.xml" ] || echo "    mvn -f '${1%/*}' -pl tools/cli -am -Dmaven.test.skip=true package"
+    echo "    '$1/argosy' dev"
+  } >&2
+  exit 1
+}

@@ -4,6 +4,7 @@
 caller=$PWD
 scripts=$(cd "$(dirname "$0")" && pwd)
 cd "$scripts/.."
+. "$scripts/jvm.sh"
 unset ARGOSY_SECRET_FILE ARGOSY_ENDPOINTS
 export ARGOSY_PROFILE=none
 export ARGOSY_CALLER="${ARGOSY_CALLER:-scripts/${0##*/}}"
@@ -56,7 +57,6 @@ find_chaos_classes() {
     chaos_classes="chaos-tests/target/chaos/lib/*:chaos-tests/target/classes"
     chaos_logback=chaos-tests/target/classes/logback.xml
   fi
-  . "$scripts/jvm.sh"
   find_java || exit 1
 }
 
@@ -67,6 +67,7 @@ run_on_own_cluster() {
   local main=$3
   shift 3
   require_own_folder "$own_dir"
+  require_linux "$scripts"
   find_chaos_classes
   wipe_cluster "$own_dir"
   mkdir -p "$own_dir"

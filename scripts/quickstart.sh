@@ -30,6 +30,7 @@ while [ $# -gt 0 ]; do
   esac
 done
 
+require_linux "$scripts"
 . scripts/toolchain.sh
 ensure_toolchain
 . scripts/build.sh

@@ -30,6 +30,8 @@ class ScriptOptionsTest {
             quickstart.sh --messages 0    | --messages takes a number from 1 to 999999999, not '0'
             bench-backup.sh --parts x     | --parts takes latency, memory, replay and promotion, not 'x'
             bench-reserve.sh --parts x    | --parts takes accounting, latency and memory, not 'x'
+            verify.sh --part raft         | --part needs --long
+            verify.sh --lint --long       | --lint and --long cannot be combined
             bench.sh --runs               | --runs needs a number from 1 to 1000000
             """)
     void aWrongOptionEndsWithTwoAndOneLine(String call, String line) throws Exception {
@@ -41,6 +43,21 @@ class ScriptOptionsTest {
 
         assertThat(output).isEqualTo(line + "; see scripts/" + call.split(" ", 2)[0] + " --help\n");
         assertThat(process.waitFor()).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"quickstart.sh", "cluster.sh start", "chaos.sh", "bench-backup.sh"})
+    void systemWithoutSetsidGetsAnAlternativeBeforeAnythingIsBuilt(String call, @TempDir Path directory)
+            throws Exception {
+        String script = "ln -s $(command -v bash dirname mkdir gzip) \"$0\" && PATH=$0 ../scripts/" + call + " --dir \"$0/data\"";
+        Process process = new ProcessBuilder("bash", "-c", script, directory.toString())
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+
+        assertThat(output).contains("needs Linux. This system lacks: setsid", "argosy' dev");
+        assertThat(process.waitFor()).isEqualTo(1);
+        assertThat(directory.resolve("data")).doesNotExist();
     }
 
     /** These scripts wipe their folder first. */
