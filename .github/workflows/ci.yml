@@ -27,14 +27,11 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-java@v5
+      - uses: ./.github/actions/test-host
         with:
-          distribution: temurin
-          java-version: ${{ matrix.java }}
-          cache: maven
-      # scripts/setup-tests.sh installs some tools with micromamba.
-      - uses: mamba-org/setup-micromamba@v2
-      - run: scripts/verify.sh
+          java: ${{ matrix.java }}
+      - run: scripts/verify.sh --strict --no-setup
+      - run: scripts/verify.sh --lint
       - if: failure()
         uses: actions/upload-artifact@v7
         with:

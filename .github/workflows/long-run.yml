@@ -13,26 +13,79 @@ defaults:
     shell: bash
 
 jobs:
-  verify:
+  list:
     runs-on: ubuntu-24.04
-    timeout-minutes: 300
+    timeout-minutes: 5
+    outputs:
+      parts: ${{ steps.list.outputs.parts }}
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - id: list
+        run: echo "parts=$(scripts/verify.sh --list-parts | jq -Rcn '[inputs]')" >>"$GITHUB_OUTPUT"
+
+  part:
+    needs: list
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.list.outputs.parts) }}
+    env:
+      PART: ${{ matrix.part }}
     steps:
       - uses: actions/checkout@v6
         with:
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: '17'
-          cache: maven
-      # scripts/setup-tests.sh installs some tools with micromamba.
-      - uses: mamba-org/setup-micromamba@v2
-      - run: scripts/verify.sh -Dargosy.long=true
+      - uses: ./.github/actions/test-host
+      - if: matrix.part != 'deploy'
+        run: scripts/verify.sh --strict --no-setup --long --part "$PART"
+      # The chart's pods run in network namespaces that only root can connect.
+      - if: matrix.part == 'deploy'
+        run: |
+          scripts/setup-tests.sh control-plane
+          trap 'sudo chown -R "$USER" .' EXIT
+          sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" scripts/verify.sh --strict --no-setup --long --part "$PART"
       - if: failure()
         uses: actions/upload-artifact@v7
         with:
-          name: test-logs-long-run
+          name: test-logs-${{ matrix.part }}
+          overwrite: true
+          path: |
+            target/verify
+            **/target/*-reports
+            chaos-tests/target/cluster-logs
+            chaos-tests/target/work/chaos-*/report.html
+            chaos-tests/target/work/chaos-*/logs
+
+  # The ordinary tests, under conditions that expose a dependence on speed, ports, order or the locale.
+  variant:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - name: one-core
+            command: taskset -c 0 scripts/verify.sh --strict --no-setup
+          - name: many-jvms
+            command: scripts/verify.sh --strict --no-setup -Dargosy.forks=16
+          - name: locale-and-order
+            command: LC_ALL=de_DE.UTF-8 TZ=Asia/Kolkata scripts/verify.sh --strict --no-setup -Dsurefire.runOrder=random
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: ./.github/actions/test-host
+      - run: ${{ matrix.command }}
+      - if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: test-logs-${{ matrix.name }}
           overwrite: true
           path: |
             target/verify
