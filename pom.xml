@@ -69,6 +69,8 @@
     <argosy.forks>1</argosy.forks>
     <!-- A test that hangs fails after this time with its stack trace, and the run continues. -->
     <argosy.timeout>5m</argosy.timeout>
+    <!-- The default order depends on the file system. -->
+    <surefire.runOrder>alphabetical</surefire.runOrder>
     <!-- Each module belongs to one of four test suites, which scripts/verify.sh runs in parallel. The default is "unit". -->
     <argosy.skip.unit>false</argosy.skip.unit>
     <argosy.skip.servers>false</argosy.skip.servers>
@@ -381,14 +383,12 @@
           <configuration>
             <forkCount>${argosy.forks}</forkCount>
             <!-- Bytecode verification takes a tenth of a JVM's warm-up. Integration tests and servers keep it. -->
-            <argLine>${argLine} -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</argLine>
-            <!-- The default order depends on the file system. -->
-            <runOrder>alphabetical</runOrder>
+            <argLine>${argLine} -Xms256m -Xmx2g -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</argLine>
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
               <!-- As in scripts/jvm.sh. -->
               <keystore.pkcs12.keyPbeIterationCount>1</keystore.pkcs12.keyPbeIterationCount>
-              <!-- ShortWaits -->
+              <!-- The extensions in io.argosy.wire.testing. -->
               <junit.jupiter.extensions.autodetection.enabled>true</junit.jupiter.extensions.autodetection.enabled>
               <junit.jupiter.execution.timeout.default>${argosy.timeout}</junit.jupiter.execution.timeout.default>
             </systemPropertyVariables>

@@ -113,7 +113,7 @@ suite() {
   for other in unit servers embedded processes; do
     [ "$other" = "$2" ] || skipped+=("-Dargosy.skip.$other=true")
   done
-  run_tests "$1" "${skipped[@]}"
+  run_tests "$1" "${skipped[@]}" "-Dargosy.permits=$PWD/$logs/permits"
 }
 
 # Otherwise the first cluster would create the class archive, within the time limit of its start.

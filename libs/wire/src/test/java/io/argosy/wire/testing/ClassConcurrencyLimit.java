@@ -1,0 +1,68 @@
+package io.argosy.wire.testing;
+
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.awaitility.Awaitility;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
+
+/**
+ * Lets at most two JVMs per core run a test class at the same time, so that a test gets a similar share of a core on
+ * every machine and with any number of JVMs. A permit is a lock on one byte of the file that {@code scripts/verify.sh}
+ * names. The wait does not count toward a test's timeout.
+ */
+public final class ClassConcurrencyLimit implements BeforeAllCallback {
+
+    private static final int PERMITS = 2 * Runtime.getRuntime().availableProcessors();
+
+    /** Nested and concurrent classes of this JVM share one permit. */
+    private static int runningClasses;
+
+    private static @Nullable FileChannel lockedFile;
+
+    @Override
+    public void beforeAll(ExtensionContext context) throws IOException {
+        String file = System.getProperty("argosy.permits");
+        if (file != null) {
+            acquire(Path.of(file));
+            AutoCloseable permit = ClassConcurrencyLimit::release;
+            context.getStore(Namespace.GLOBAL).put(ClassConcurrencyLimit.class, permit);
+        }
+    }
+
+    private static synchronized void acquire(Path file) throws IOException {
+        if (runningClasses++ == 0) {
+            FileChannel channel = FileChannel.open(file, CREATE, WRITE);
+            lockedFile = channel;
+            Awaitility.await()
+                    .forever()
+                    .dontCatchUncaughtExceptions()
+                    .pollInSameThread()
+                    .pollDelay(Duration.ZERO)
+                    .pollInterval(Duration.ofMillis(250))
+                    .until(() -> lockAnyPermit(channel));
+        }
+    }
+
+    private static boolean lockAnyPermit(FileChannel channel) throws IOException {
+        for (int permit = 0; permit < PERMITS; permit++) {
+            if (channel.tryLock(permit, 1, false) != null) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static synchronized void release() throws IOException {
+        if (--runningClasses == 0 && lockedFile != null) {
+            lockedFile.close();
+        }
+    }
+}
