@@ -40,8 +40,10 @@ public final class RocketMqClientFactory {
     }
 
     /** Returns a factory whose clients sign their requests with the given credentials. */
-    public static RocketMqClientFactory of(String endpoints, boolean tls, String accessKey, String secretKey) {
+    public static RocketMqClientFactory of(
+            String endpoints, boolean tls, Duration requestTimeout, String accessKey, String secretKey) {
         return new RocketMqClientFactory(builder(endpoints, tls)
+                .setRequestTimeout(requestTimeout)
                 .setCredentialProvider(new StaticSessionCredentialsProvider(accessKey, secretKey)));
     }
 

@@ -48,7 +48,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
@@ -79,7 +79,9 @@ class AbusiveClientsIT {
     private static final int UNAVAILABLE = 14;
     private static final int NO_PERMISSION = 16;
 
+    @AutoClose
     private static TestCluster cluster;
+
     private static String tenantSecret;
     private static String shopSecret;
 
@@ -106,19 +108,13 @@ class AbusiveClientsIT {
         return new ObjectMapper().readTree(created).get("secret").asText();
     }
 
-    @AfterAll
-    static void stopCluster() {
-        cluster.close();
-    }
-
     @Test
     void abusiveRequestsAreRejectedWhileAllSendsOfAnotherUserSucceed() throws Exception {
         leader = cluster.awaitLeader();
         AtomicBoolean over = new AtomicBoolean();
         ExecutorService threads = Executors.newCachedThreadPool();
         try (RemotingSocket remoting = new RemotingSocket(cluster.replicaPort(leader), "shop", shopSecret);
-                ArgosyClient client = ArgosyClient.builder()
-                        .endpoints(cluster.replicaAddress(leader))
+                ArgosyClient client = TestCluster.client(cluster.replicaAddress(leader))
                         .accessKey("shop", shopSecret)
                         .build();
                 Producer producer = client.producer().build()) {

@@ -49,7 +49,7 @@ class ArgosyClientOrderingIT {
     @BeforeAll
     static void connect(TestCluster shared) {
         cluster = shared;
-        client = ArgosyClient.builder().endpoints(cluster.endpoints()).build();
+        client = TestCluster.client(cluster.endpoints()).build();
         await().atMost(PATIENCE)
                 .until(() -> cluster.argosyResult("topic", "create", "our-steps", "--type", "fifo", "--queues", "1")
                                 .exitCode()

@@ -16,7 +16,6 @@ import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +33,6 @@ import org.junit.jupiter.api.Test;
 @LongRun
 class BitFlipIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final String TOPIC = "rotting";
     private static final int MESSAGES = 1500;
     private static final String FILLER = "-" + "x".repeat(4000);
@@ -48,8 +46,7 @@ class BitFlipIT {
     @BeforeAll
     static void startAndFill() {
         cluster = TestCluster.start("bitflip", Map.of("ARGOSY_RAFT_SEGMENT_SIZE", "1MiB"));
-        try (ArgosyClient client =
-                        ArgosyClient.builder().endpoints(cluster.endpoints()).build();
+        try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
                 // So that each file of the log holds several.
                 Producer producer = client.producer().batch(128 << 10, 100).build()) {
             List<CompletableFuture<?>> sends = new ArrayList<>();
@@ -64,7 +61,7 @@ class BitFlipIT {
 
     @BeforeEach
     void chooseAFollower() {
-        victim = cluster.leader().orElseThrow() % 3 + 1;
+        victim = cluster.awaitLeader() % 3 + 1;
     }
 
     @AfterAll
@@ -104,7 +101,7 @@ class BitFlipIT {
 
     @Test
     void whatRotsUnderTheLeaderIsNeverServed() throws Exception {
-        victim = cluster.leader().orElseThrow();
+        victim = cluster.awaitLeader();
         try (SteadyLoad load = new SteadyLoad(cluster, "load")) {
             List<Path> sealed = files(".log");
             sealed.remove(sealed.size() - 1);
@@ -114,9 +111,7 @@ class BitFlipIT {
             }
 
             // Until it is repaired, or another one leads, a read is refused or ends early.
-            await().atMost(PATIENCE)
-                    .ignoreException(StatusRuntimeException.class)
-                    .until(() -> served() == MESSAGES);
+            await().ignoreException(StatusRuntimeException.class).until(() -> served() == MESSAGES);
             JsonNode scrubbed = scrub();
 
             assertThat(scrubbed.get("damaged").asLong()).isGreaterThanOrEqualTo(before + sealed.size());
@@ -209,8 +204,7 @@ class BitFlipIT {
             startVictim();
             flip(state("\\d+\\.sst"), 9);
             cluster.argosyResult("raft", "scrub", "--replica", Integer.toString(victim), "--rate", "1000");
-            await().atMost(PATIENCE)
-                    .until(() -> cluster.scriptResult("status").output().contains("broker-" + victim + ": down"));
+            await().until(() -> cluster.scriptResult("status").output().contains("broker-" + victim + ": down"));
             startVictim();
 
             stopVictim();
@@ -269,7 +263,7 @@ class BitFlipIT {
     }
 
     private void awaitHealthy() {
-        await().atMost(PATIENCE).untilAsserted(() -> {
+        await().untilAsserted(() -> {
             ScriptResult status = cluster.argosyResult("cluster", "status", "--timeout", "60s");
             assertThat(status.output()).doesNotContain("!!");
             assertThat(status.exitCode()).isZero();

@@ -90,7 +90,7 @@ class ClientErrorsIT {
 
     private static void holdConnectionTo(int replica) throws ClientException {
         try {
-            holders.add(RocketMqClientFactory.of(cluster.replicaAddress(replica), false, "narrow", SECRET)
+            holders.add(TestCluster.officialClient(cluster.replicaAddress(replica), false, "narrow", SECRET)
                     .producer(TOPIC));
         } catch (IllegalStateException heldAlready) {
             // A producer also connects to one address of its route.

@@ -75,7 +75,8 @@ class ConsumerOutageIT {
             this.asking = new Application(topic + "-asking");
             this.both = List.of(pushed, asking);
             this.repaired = folder.resolve("repaired");
-            try (Producer producer = new RocketMqClientFactory(cluster.endpoints(), true).producer(topic)) {
+            try (Producer producer =
+                    TestCluster.officialClient(cluster.endpoints(), true).producer(topic)) {
                 for (int i = 0; i < MESSAGES; i++) {
                     producer.send(RocketMqClientFactory.message(topic, "invoice-" + i));
                 }
@@ -106,7 +107,7 @@ class ConsumerOutageIT {
         /** @param workUntil lets the consumers work until a condition holds */
         void waitsWhoeverLeadsAndMakesNoDeadLetter(Consumer<Callable<Boolean>> workUntil) throws IOException {
             workUntil.accept(() -> both.stream().allMatch(Application::getsOnlyTrials));
-            int killed = cluster.leader().orElseThrow();
+            int killed = cluster.awaitLeader();
             cluster.kill(killed);
             both.forEach(application -> application.failedNanos.clear());
             cluster.restart(killed);
@@ -130,7 +131,7 @@ class ConsumerOutageIT {
     @Test
     void withTheJavaClient(TestCluster cluster, @TempDir Path folder) throws Exception {
         Shop shop = new Shop(cluster, "java", folder);
-        RocketMqClientFactory client = new RocketMqClientFactory(cluster.endpoints(), true);
+        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
         PushConsumer push = client.pushConsumer(
                 shop.pushed.group,
                 shop.topic,

@@ -55,7 +55,7 @@ class DeadLettersIT {
 
     @Test
     void eachMessageThatAlwaysFailsBecomesOneDeadLetterWhoeverLeads() throws Exception {
-        RocketMqClientFactory client = new RocketMqClientFactory(cluster.endpoints(), true);
+        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
         Set<String> sent =
                 IntStream.range(0, MESSAGES).mapToObj(i -> "pay-" + i).collect(Collectors.toSet());
         try (Producer producer = client.producer("pays")) {
@@ -73,7 +73,7 @@ class DeadLettersIT {
             await().atMost(PATIENCE)
                     .until(() ->
                             tried.entrySet().stream().anyMatch(each -> isBad(each.getKey()) && each.getValue() == 2));
-            int killed = cluster.leader().orElseThrow();
+            int killed = cluster.awaitLeader();
             cluster.kill(killed);
             cluster.restart(killed);
             await().atMost(PATIENCE).until(() -> letters().size() >= MESSAGES / 10);

@@ -16,7 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
@@ -24,10 +24,10 @@ import org.junit.jupiter.api.Test;
 @LongRun
 class DiskFullIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final String TOPIC = "disk-full";
     private static final int BODY_BYTES = 64 << 10;
 
+    @AutoClose
     private static TestCluster cluster;
 
     @BeforeAll
@@ -36,16 +36,10 @@ class DiskFullIT {
                 "disk-full", Map.of("ARGOSY_RAFT_SEGMENT_SIZE", "1MiB", "ARGOSY_RAFT_MAX_BYTES", "16MiB"));
     }
 
-    @AfterAll
-    static void stopCluster() {
-        cluster.close();
-    }
-
     @Test
     void fullLogRefusesMessagesWhileConsumersGoOnAndTakesThemAgainWhenThereIsRoom() {
         List<String> acknowledged = new ArrayList<>();
-        try (RawGrpcClient client =
-                new RawGrpcClient(cluster.replicaAddress(cluster.leader().orElseThrow()), "full-sender")) {
+        try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(cluster.awaitLeader()), "full-sender")) {
             Status refusal = sendUntilRefused(client, acknowledged);
 
             assertThat(refusal.getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
@@ -56,7 +50,7 @@ class DiskFullIT {
             assertThat(acknowledged).containsSubsequence(stored);
             assertThat(acknowledged).containsSubsequence(consumeUpTo(last(acknowledged)));
 
-            await().atMost(PATIENCE).until(() -> send(client, "after").getCode() == Code.OK);
+            await().until(() -> send(client, "after").getCode() == Code.OK);
         }
     }
 
@@ -90,8 +84,7 @@ class DiskFullIT {
 
     private static List<String> consumeUpTo(String lastId) {
         List<String> ids = new ArrayList<>();
-        try (ArgosyClient client =
-                        ArgosyClient.builder().endpoints(cluster.endpoints()).build();
+        try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
                 SimpleConsumer consumer = client.simpleConsumer("disk-full-readers")
                         .subscribe(TOPIC)
                         .build()) {

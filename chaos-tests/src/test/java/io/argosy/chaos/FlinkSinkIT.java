@@ -29,9 +29,7 @@ class FlinkSinkIT {
                 ClassicClient reader = ClassicClient.start("4.9.8", cluster.endpoints(), "poll=2000")) {
             reader.ask("consuming", "consume", TOPIC, TOPIC);
             writeForHalfAnInterval(sink, "control of the first leader");
-            int leader = await().atMost(PATIENCE)
-                    .until(cluster::leader, OptionalInt::isPresent)
-                    .getAsInt();
+            int leader = await().until(cluster::leader, OptionalInt::isPresent).getAsInt();
             cluster.kill(leader);
             cluster.restart(leader);
             writeForHalfAnInterval(sink, "control after the failover");
@@ -39,8 +37,7 @@ class FlinkSinkIT {
 
             sink.ask("done", "checkpoint");
 
-            await().atMost(PATIENCE)
-                    .untilAsserted(
+            await().untilAsserted(
                             () -> assertThat(words(reader, "got", 2)).containsExactlyInAnyOrderElementsOf(written));
             assertThat(words(sink, "checked", 1)).allMatch(body -> body.startsWith("control"));
         }

@@ -10,7 +10,6 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -56,7 +55,7 @@ final class HaProxy implements AutoCloseable {
         }
         HaProxy proxy = new HaProxy(builder.start());
         try {
-            await().atMost(Duration.ofSeconds(60)).until(() -> !proxy.process.isAlive() || listens(port));
+            await().until(() -> !proxy.process.isAlive() || listens(port));
             assertThat(proxy.process.isAlive()).as(Files.readString(log)).isTrue();
             return proxy;
         } catch (RuntimeException | AssertionError e) {

@@ -96,8 +96,7 @@ class HostListIT {
     @Test
     void aReplacementOfATrimmedLogIsReadyOnlyOnceItHasAllRetainedMessages() throws Exception {
         try (HostListCluster cluster = new HostListCluster(folder);
-                ArgosyClient client =
-                        ArgosyClient.builder().endpoints(cluster.endpoints()).build()) {
+                ArgosyClient client = TestCluster.client(cluster.endpoints()).build()) {
             Files.writeString(
                     cluster.brokerFile(),
                     "raft.maxBytes: 32MiB\nraft.catchupBytesPerSecond: 2MiB\n",

@@ -53,7 +53,6 @@ class LoadBalancerIT {
 
     private static final int KILLS = Integer.getInteger("argosy.kills", 10);
     private static final Duration PAUSE_MAX = Duration.ofSeconds(5);
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final String TOPIC = "balanced";
     private static final int QUEUES = 4;
 
@@ -137,14 +136,12 @@ class LoadBalancerIT {
             // Clients collect on a replica that is never killed, so make that replica the leader for every other kill.
             int busiest = busiestReplica(cluster);
             if (kill % 2 == 0 && !cluster.leads(busiest)) {
-                await().atMost(PATIENCE)
-                        .until(() -> cluster.argosyResult("raft", "transfer", "--to", Integer.toString(busiest))
-                                                .exitCode()
-                                        == 0
-                                || cluster.leads(busiest));
+                await().until(() -> cluster.argosyResult("raft", "transfer", "--to", Integer.toString(busiest))
+                                        .exitCode()
+                                == 0
+                        || cluster.leads(busiest));
             }
-            int leader = await().atMost(PATIENCE)
-                    .until(
+            int leader = await().until(
                             () -> IntStream.rangeClosed(1, 3)
                                     .filter(cluster::leads)
                                     .findFirst(),
@@ -265,8 +262,8 @@ class LoadBalancerIT {
     // ---- clients ----
 
     private void startArgosyClients(String address, String secret) {
-        ArgosyClient client = started(ArgosyClient.builder()
-                .endpoints(address)
+        ArgosyClient client = started(TestCluster.client(address)
+                .requestTimeout(TestCluster.DEFAULT_REQUEST_TIMEOUT)
                 .accessKey("root", secret)
                 .build());
         var producer = started(client.producer().build());
@@ -299,7 +296,7 @@ class LoadBalancerIT {
     }
 
     private void startGrpcClients(String address) throws Exception {
-        RocketMqClientFactory clients = new RocketMqClientFactory(address, true);
+        RocketMqClientFactory clients = TestCluster.officialClientWithDefaultTimeout(address);
         var producer = started(clients.producer(TOPIC));
         AtomicLong number = new AtomicLong();
         repeat(senders, "gRPC producer", () -> {
@@ -394,7 +391,7 @@ class LoadBalancerIT {
 
     /** Waits until every client has made progress a few times, which shows that it has recovered. */
     private void awaitProgressAfter(long nanos, RemotingClients remoting) {
-        await().atMost(PATIENCE).pollInterval(Duration.ofMillis(500)).untilAsserted(() -> {
+        await().pollInterval(Duration.ofMillis(500)).untilAsserted(() -> {
             Map<String, List<Progress>> stalled = timelines(remoting);
             stalled.values()
                     .removeIf(events -> events.stream()
@@ -424,8 +421,7 @@ class LoadBalancerIT {
         Map<String, Set<String>> before = bodies(remoting);
         Set<String> acknowledged = new HashSet<>();
         before.forEach((client, bodies) -> acknowledged.addAll(client.endsWith("producer") ? bodies : Set.of()));
-        await().atMost(PATIENCE)
-                .pollInterval(Duration.ofMillis(500))
+        await().pollInterval(Duration.ofMillis(500))
                 .untilAsserted(() -> bodies(remoting).forEach((client, bodies) -> {
                     if (client.endsWith("consumer")) {
                         assertThat(acknowledged.stream()

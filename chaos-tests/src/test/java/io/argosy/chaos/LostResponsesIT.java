@@ -45,8 +45,7 @@ class LostResponsesIT {
     @Test
     void aDiscardedResponseIsRedeliveredWithinTheBoundOnEveryRoute(TestCluster cluster) throws Exception {
         cluster.argosy("topic", "create", TOPIC, "--queues", "1");
-        try (ArgosyClient client =
-                        ArgosyClient.builder().endpoints(cluster.endpoints()).build();
+        try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
                 Producer producer = client.producer().build()) {
             var unused = producer.send(Message.of(TOPIC, "order".getBytes(UTF_8)));
         }
@@ -89,8 +88,7 @@ class LostResponsesIT {
         ManagedChannel channel =
                 NettyChannelBuilder.forTarget(address).usePlaintext().build();
         try {
-            List<String> discarded = await().atMost(Duration.ofSeconds(60))
-                    .until(() -> receive(channel, request), ids -> !ids.isEmpty());
+            List<String> discarded = await().until(() -> receive(channel, request), ids -> !ids.isEmpty());
             long discardedNanos = System.nanoTime();
 
             List<String> redelivered = await(request.getGroup().getName())

@@ -9,7 +9,6 @@ import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.wire.testing.LongRun;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +16,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -25,7 +24,6 @@ import org.junit.jupiter.api.Test;
 @LongRun
 class MembershipIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final String TOPIC = "moving";
 
     /** Small files, and a log that is trimmed soon: who is new gets a snapshot, then older log. */
@@ -33,6 +31,7 @@ class MembershipIT {
             "ARGOSY_RAFT_SEGMENT_SIZE", "1MiB",
             "ARGOSY_RAFT_MAX_BYTES", "32MiB");
 
+    @AutoClose
     private TestCluster cluster;
 
     @BeforeEach
@@ -40,15 +39,10 @@ class MembershipIT {
         cluster = TestCluster.start("membership", SETTINGS);
     }
 
-    @AfterEach
-    void stopCluster() {
-        cluster.close();
-    }
-
     @Test
     void everyReplicaIsExchangedWhileSendsGoOn() throws Exception {
         fillUntilTrimmed();
-        int wiped = cluster.leader().orElseThrow() % 3 + 1;
+        int wiped = cluster.awaitLeader() % 3 + 1;
         int founder = wiped % 3 + 1;
         int lastFounder = founder % 3 + 1;
         String old = newestId("filling");
@@ -85,7 +79,7 @@ class MembershipIT {
             awaitHealthy();
         }
 
-        List<String> stored = stored(cluster.leader().orElseThrow());
+        List<String> stored = stored(cluster.awaitLeader());
         assertThat(stored).doesNotHaveDuplicates();
         assertThat(missing(acknowledged, stored)).isEmpty();
         ScriptResult founderAgain = cluster.scriptResult("restart", Integer.toString(lastFounder));
@@ -105,11 +99,10 @@ class MembershipIT {
     private void removeTheLeader(int leader) {
         cluster.argosy("raft", "remove", "--timeout", "60s", "--replica", Integer.toString(leader));
         refused("ids cannot be reused", "add", leader, "--peer", peer(leader));
-        await().atMost(PATIENCE).until(() -> cluster.log(leader).contains("no longer registered with name server"));
-        await().atMost(PATIENCE)
-                .until(() -> !cluster.argosyResult("cluster", "status", "--timeout", "60s")
-                        .output()
-                        .contains("g1/" + leader));
+        await().until(() -> cluster.log(leader).contains("no longer registered with name server"));
+        await().until(() -> !cluster.argosyResult("cluster", "status", "--timeout", "60s")
+                .output()
+                .contains("g1/" + leader));
     }
 
     /** The script was not told of the removal: it starts that replica too, which is never ready. */
@@ -149,17 +142,15 @@ class MembershipIT {
     }
 
     private void awaitHealthy() {
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(cluster.argosyResult("cluster", "status", "--timeout", "60s")
-                                .output())
-                        .doesNotContain("!!"));
+        await().untilAsserted(() -> assertThat(cluster.argosyResult("cluster", "status", "--timeout", "60s")
+                        .output())
+                .doesNotContain("!!"));
     }
 
     /** The log's beginning is gone everywhere; what the load sends later is less than what lies in it. */
     private void fillUntilTrimmed() {
         byte[] body = "x".repeat(8000).getBytes(StandardCharsets.UTF_8);
-        try (ArgosyClient client =
-                        ArgosyClient.builder().endpoints(cluster.endpoints()).build();
+        try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
                 Producer producer = client.producer().build()) {
             // The leader says so, and that may change meanwhile.
             while (IntStream.rangeClosed(1, 3)
@@ -171,12 +162,11 @@ class MembershipIT {
                 CompletableFuture.allOf(sends.toArray(CompletableFuture[]::new)).join();
             }
         }
-        await().atMost(PATIENCE)
-                .until(() -> cluster.argosyResult("cluster", "status", "--timeout", "60s", "-o", "json")
-                        .output()
-                        .lines()
-                        .filter(line -> line.contains("\"firstIndex\""))
-                        .noneMatch(line -> line.matches(".*\"firstIndex\" *: *1,.*")));
+        await().until(() -> cluster.argosyResult("cluster", "status", "--timeout", "60s", "-o", "json")
+                .output()
+                .lines()
+                .filter(line -> line.contains("\"firstIndex\""))
+                .noneMatch(line -> line.matches(".*\"firstIndex\" *: *1,.*")));
     }
 
     private static Set<String> missing(List<String> acknowledged, List<String> stored) {

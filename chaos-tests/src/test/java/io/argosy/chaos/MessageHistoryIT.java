@@ -48,7 +48,7 @@ class MessageHistoryIT {
     }
 
     private static void killLeader() {
-        int killed = cluster.leader().orElseThrow();
+        int killed = cluster.awaitLeader();
         cluster.kill(killed);
         cluster.restart(killed);
     }
@@ -62,7 +62,7 @@ class MessageHistoryIT {
 
     @Test
     void everyStepIsToldWhoeverLed() throws Exception {
-        RocketMqClientFactory client = new RocketMqClientFactory(cluster.endpoints(), true);
+        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
         AtomicBoolean works = new AtomicBoolean();
         Set<Integer> attempts = ConcurrentHashMap.newKeySet();
         try (Producer producer = client.producer("parcels")) {
@@ -115,7 +115,7 @@ class MessageHistoryIT {
 
     @Test
     void aTransactionIsToldWithItsEnd() throws Exception {
-        RocketMqClientFactory client = new RocketMqClientFactory(cluster.endpoints(), true);
+        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
         cluster.argosy("topic", "create", "fees", "--type", "normal");
         try (Producer producer = client.transactionProducer("fees", view -> TransactionResolution.UNKNOWN)) {
             for (String key : List.of("kept", "dropped")) {

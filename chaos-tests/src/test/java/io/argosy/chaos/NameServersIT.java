@@ -40,7 +40,7 @@ class NameServersIT {
 
             cluster.restartNameServers();
         }
-        await().atMost(Duration.ofSeconds(60)).ignoreExceptions().untilAsserted(() -> {
+        await().ignoreExceptions().untilAsserted(() -> {
             try (Producer fresh = client.producer("routes")) {
                 assertThat(fresh.send(RocketMqClientFactory.message("routes", "after"))
                                 .getMessageId())
@@ -51,15 +51,13 @@ class NameServersIT {
 
     @Test
     void deposedLeaderDoesNotWinTheRouteBack() {
-        try (ArgosyClient client =
-                ArgosyClient.builder().endpoints(cluster.endpoints()).build()) {
+        try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build()) {
             Group before = await().ignoreExceptions()
                     .until(() -> group(client), group -> group.leaderId().isPresent());
             int deposed = before.leaderId().orElseThrow();
 
             cluster.pause(deposed);
-            Group after = await().atMost(Duration.ofSeconds(60))
-                    .until(
+            Group after = await().until(
                             () -> group(client),
                             group -> group.term() > before.term()
                                     && group.leaderId().isPresent());

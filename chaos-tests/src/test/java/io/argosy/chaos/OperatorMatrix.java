@@ -79,7 +79,7 @@ final class OperatorMatrix implements AutoCloseable {
     }
 
     private ArgosyClient.Builder newClient() {
-        return ArgosyClient.builder().endpoints(cluster.endpoints()).requestTimeout(Duration.ofSeconds(15));
+        return TestCluster.client(cluster.endpoints());
     }
 
     /** Returns a part of the error message, or empty if the command must take effect. */

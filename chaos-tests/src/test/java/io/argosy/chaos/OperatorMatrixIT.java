@@ -7,7 +7,7 @@ import io.argosy.chaos.OperatorMatrix.Command;
 import io.argosy.wire.testing.LongRun;
 import java.util.EnumSet;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -17,16 +17,12 @@ import org.junit.jupiter.api.TestInstance;
 @LongRun
 class OperatorMatrixIT {
 
+    @AutoClose
     private TestCluster cluster;
 
     @BeforeAll
     void start() {
         cluster = TestCluster.start("operator-matrix", 1, Map.of());
-    }
-
-    @AfterAll
-    void stop() {
-        cluster.close();
     }
 
     @Test

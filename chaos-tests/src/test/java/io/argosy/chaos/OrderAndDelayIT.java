@@ -110,7 +110,7 @@ class OrderAndDelayIT {
 
     @Test
     void messagesOfAGroupStayInOrderWhoeverLeads() throws Exception {
-        RocketMqClientFactory client = new RocketMqClientFactory(cluster.endpoints(), true);
+        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
         Work simple = new Work("simple");
         Work push = new Work("push");
         AtomicBoolean over = new AtomicBoolean();
@@ -136,7 +136,7 @@ class OrderAndDelayIT {
             for (int round = 1; round <= KILLS; round++) {
                 int least = GROUPS * round / (KILLS + 1);
                 await().atMost(PATIENCE).until(() -> simple.done.size() >= least);
-                int killed = cluster.leader().orElseThrow();
+                int killed = cluster.awaitLeader();
                 cluster.kill(killed);
                 cluster.restart(killed);
             }
@@ -159,7 +159,7 @@ class OrderAndDelayIT {
     /** Each comes once and never early, but for those that were recalled. */
     @Test
     void delayedMessagesComeAtTheirTimeWhoeverLeads() throws Exception {
-        RocketMqClientFactory client = new RocketMqClientFactory(cluster.endpoints(), true);
+        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
         Map<String, Instant> due = new ConcurrentHashMap<>();
         Map<String, Long> lateMillis = new ConcurrentHashMap<>();
         Random random = new Random(7);
@@ -195,7 +195,7 @@ class OrderAndDelayIT {
                 }
             }
             assertThat(Instant.now()).as("when all were sent").isBefore(begin);
-            int killed = cluster.leader().orElseThrow();
+            int killed = cluster.awaitLeader();
             await().atMost(PATIENCE).until(() -> Instant.now().isAfter(begin.plusSeconds(3)));
             cluster.kill(killed);
             cluster.restart(killed);
@@ -219,7 +219,7 @@ class OrderAndDelayIT {
     /** Some producers commit, some roll back, some say nothing and are asked; the leader dies meanwhile. */
     @Test
     void transactionsAreCommittedOnceOrNever() throws Exception {
-        RocketMqClientFactory client = new RocketMqClientFactory(cluster.endpoints(), true);
+        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
         Set<String> expected = ConcurrentHashMap.newKeySet();
         List<String> received = new ArrayList<>();
         try (Producer producer = client.transactionProducer(
@@ -244,7 +244,7 @@ class OrderAndDelayIT {
                     expected.add(body);
                 }
             }
-            int killed = cluster.leader().orElseThrow();
+            int killed = cluster.awaitLeader();
             cluster.kill(killed);
             cluster.restart(killed);
             await().atMost(PATIENCE).ignoreExceptions().until(() -> {

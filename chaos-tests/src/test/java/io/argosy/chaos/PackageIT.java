@@ -2,6 +2,7 @@ package io.argosy.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.wire.testing.Host;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -25,6 +26,7 @@ class PackageIT {
 
     @BeforeAll
     static void unpack() throws Exception {
+        Host.assumeLinux("scripts/package.sh, which uses GNU tools");
         RunDirectoryCleaner.delete(FOLDER);
         Files.createDirectories(FOLDER);
         Ended laidOut = run(

@@ -8,10 +8,9 @@ import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.wire.testing.LongRun;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -19,10 +18,10 @@ import org.junit.jupiter.api.Test;
 @LongRun
 class RecoverIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final int REFUSED = 4;
     private static final String TOPIC = "recovered";
 
+    @AutoClose
     private TestCluster cluster;
 
     @BeforeEach
@@ -30,18 +29,12 @@ class RecoverIT {
         cluster = TestCluster.start("recover");
     }
 
-    @AfterEach
-    void stopCluster() {
-        cluster.close();
-    }
-
     @Test
     void lastReplicaGoesOnByForceAndRefusesTheOthersForGood() {
         List<String> acknowledged = send(0, 100);
         // The two others may have acknowledged the last ones without replica 1, which goes on with what it has.
-        long committed =
-                await().atMost(PATIENCE).until(() -> cluster.committed(cluster.awaitLeader()), index -> index > 0);
-        await().atMost(PATIENCE).until(() -> cluster.committed(1) >= committed);
+        long committed = await().until(() -> cluster.committed(cluster.awaitLeader()), index -> index > 0);
+        await().until(() -> cluster.committed(1) >= committed);
         assertThat(recover().exitCode()).isEqualTo(REFUSED);
         assertThat(recover().output()).contains("in use");
         cluster.kill(1);
@@ -65,8 +58,7 @@ class RecoverIT {
         // Together these two were a majority, and elect a leader among themselves.
         cluster.restartWithoutWaiting(2);
         cluster.restartWithoutWaiting(3);
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(cluster.log(2) + cluster.log(3)).contains("recovery epoch 1"));
+        await().untilAsserted(() -> assertThat(cluster.log(2) + cluster.log(3)).contains("recovery epoch 1"));
         acknowledged.addAll(send(150, 200));
         assertThat(stored()).isEqualTo(acknowledged);
     }
@@ -88,8 +80,7 @@ class RecoverIT {
     private List<String> send(int from, int to) {
         List<String> ids = new ArrayList<>();
         // Through the name server: it must not believe the replicas of the older epoch.
-        try (ArgosyClient client =
-                        ArgosyClient.builder().endpoints(cluster.endpoints()).build();
+        try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
                 Producer producer = client.producer().build()) {
             for (int i = from; i < to; i++) {
                 producer.send(Message.builder(TOPIC, ("m" + i).getBytes(StandardCharsets.UTF_8))

@@ -36,8 +36,6 @@ class RemotingClientsIT {
     private static final String OLD = "4.9.8";
     private static final String NEW = "5.3.3";
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
-
     private static TestCluster cluster;
 
     @BeforeAll
@@ -88,10 +86,9 @@ class RemotingClientsIT {
 
             assertThat(client.await("got")).contains("times=0");
             assertThat(client.await("got")).contains("times=1", "topic=classic-fails");
-            await().atMost(PATIENCE)
-                    .untilAsserted(() -> assertThat(
-                                    cluster.argosyResult("dlq", "show", group).output())
-                            .contains("number 2", "poison"));
+            await().untilAsserted(() -> assertThat(
+                            cluster.argosyResult("dlq", "show", group).output())
+                    .contains("number 2", "poison"));
         }
     }
 
@@ -108,9 +105,8 @@ class RemotingClientsIT {
             before.ask("consuming", "consume", group, group);
             before.ask("sent", "send", "p", group, "a", "k", "poison");
             assertThat(before.await("got")).contains("times=0");
-            await().atMost(PATIENCE)
-                    .untilAsserted(() ->
-                            assertThat(cluster.argosy("timer", "list", retries)).contains(retries));
+            await().untilAsserted(() ->
+                    assertThat(cluster.argosy("timer", "list", retries)).contains(retries));
             before.ask("closed", "close");
         }
         try (ClassicClient last = ClassicClient.start(NEW, cluster.endpoints())) {
@@ -135,7 +131,7 @@ class RemotingClientsIT {
             one.ask("consuming", "consume", "classic-shared", "classic-shared");
             two.ask("consuming", "consume", "classic-shared", "classic-shared");
             Set<String> queuesOfTwo = new HashSet<>();
-            await().atMost(PATIENCE).until(() -> {
+            await().until(() -> {
                 sendToEachQueue(sender, "m");
                 queuesOfTwo.add(two.await("got").get(4));
                 return queuesOfTwo.size() == 2;
@@ -202,20 +198,18 @@ class RemotingClientsIT {
 
     /** An official client does not start if its first call takes over 3 s, as it may in a cold JVM. */
     private static <T> T awaitStart(Callable<T> client) {
-        return await().atMost(PATIENCE).ignoreExceptions().until(client, Objects::nonNull);
+        return await().ignoreExceptions().until(client, Objects::nonNull);
     }
 
     private static List<MessageView> receive(SimpleConsumer consumer, int count) {
         List<MessageView> received = new ArrayList<>();
-        await().atMost(PATIENCE)
-                .ignoreExceptionsInstanceOf(ClientException.class)
-                .until(() -> {
-                    for (MessageView view : consumer.receive(16, Duration.ofSeconds(20))) {
-                        received.add(view);
-                        consumer.ack(view);
-                    }
-                    return received.size() >= count;
-                });
+        await().ignoreExceptionsInstanceOf(ClientException.class).until(() -> {
+            for (MessageView view : consumer.receive(16, Duration.ofSeconds(20))) {
+                received.add(view);
+                consumer.ack(view);
+            }
+            return received.size() >= count;
+        });
         return received;
     }
 

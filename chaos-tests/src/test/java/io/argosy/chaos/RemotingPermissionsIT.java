@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -17,8 +16,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Classic clients and {@code mqadmin} with access keys, on a cluster with users. */
 @ExtendWith(SharedCluster.class)
 class RemotingPermissionsIT {
-
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     private static TestCluster cluster;
     private static String admin;
@@ -78,7 +75,7 @@ class RemotingPermissionsIT {
     }
 
     private static void awaitGot(ClassicClient client, String group, int count) {
-        await().atMost(PATIENCE).until(() -> client.lines("got", group).size() == count);
+        await().until(() -> client.lines("got", group).size() == count);
     }
 
     private static String mqadmin(String... arguments) {

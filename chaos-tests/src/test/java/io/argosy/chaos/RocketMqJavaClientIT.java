@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Compression;
 import io.argosy.client.Message;
+import io.argosy.wire.testing.Background;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -34,8 +36,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** The unmodified Java client against real processes. */
 @ExtendWith(SharedCluster.class)
 class RocketMqJavaClientIT {
-
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     private static TestCluster cluster;
 
@@ -75,7 +75,7 @@ class RocketMqJavaClientIT {
         });
         try {
             assertThat(consumer.getConsumerGroup()).isEqualTo("push-group");
-            await().atMost(PATIENCE).until(() -> received.containsAll(sent));
+            await().until(() -> received.containsAll(sent));
             assertThat(received).isEqualTo(sent);
         } finally {
             close(consumer, () -> send(client, "push", 1));
@@ -84,14 +84,16 @@ class RocketMqJavaClientIT {
 
     /** Closing waits for the poll that is under way, which ends with the next message, or after 20 s. */
     private static void close(PushConsumer consumer, Callable<?> nextMessage) {
-        CompletableFuture<Void> closed = CompletableFuture.runAsync(() -> {
-            try {
-                consumer.close();
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        });
-        await().atMost(PATIENCE).until(() -> {
+        CompletableFuture<Void> closed = CompletableFuture.runAsync(
+                () -> {
+                    try {
+                        consumer.close();
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                },
+                Background.THREADS);
+        await().until(() -> {
             nextMessage.call();
             return closed.isDone();
         });
@@ -107,7 +109,7 @@ class RocketMqJavaClientIT {
             Map<String, MessageView> received = new ConcurrentHashMap<>();
             try (SimpleConsumer consumer = TestCluster.officialClient(cluster.endpoints(), true)
                     .simpleConsumer("batches-group-" + how, topic, Duration.ofSeconds(2))) {
-                await().atMost(PATIENCE).until(() -> {
+                await().until(() -> {
                     for (MessageView view : consumer.receive(32, Duration.ofSeconds(20))) {
                         received.put(body(view), view);
                         consumer.ack(view);
@@ -143,7 +145,7 @@ class RocketMqJavaClientIT {
             cluster.kill(killed);
             take(simple, byTag, 150);
             cluster.restart(killed);
-            await().atMost(PATIENCE).until(() -> byCondition.size() >= 50);
+            await().until(() -> byCondition.size() >= 50);
         } finally {
             close(push, () -> {
                 sendTogether("filters", Compression.NONE, 300);
@@ -155,21 +157,18 @@ class RocketMqJavaClientIT {
     }
 
     private static void take(SimpleConsumer consumer, Set<String> numbers, int count) {
-        await().atMost(PATIENCE)
-                .ignoreExceptionsInstanceOf(ClientException.class)
-                .until(() -> {
-                    for (MessageView view : consumer.receive(16, Duration.ofSeconds(20))) {
-                        assertThat(view.getTag()).contains("even");
-                        numbers.add(view.getProperties().get("number"));
-                        consumer.ack(view);
-                    }
-                    return numbers.size() >= count;
-                });
+        await().ignoreExceptionsInstanceOf(ClientException.class).until(() -> {
+            for (MessageView view : consumer.receive(16, Duration.ofSeconds(20))) {
+                assertThat(view.getTag()).contains("even");
+                numbers.add(view.getProperties().get("number"));
+                consumer.ack(view);
+            }
+            return numbers.size() >= count;
+        });
     }
 
     private static void sendTogether(String topic, Compression how, int count) {
-        try (ArgosyClient client =
-                        ArgosyClient.builder().endpoints(cluster.endpoints()).build();
+        try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
                 io.argosy.client.Producer producer = client.producer()
                         .compression(how)
                         .linger(Duration.ofMillis(20))
@@ -206,19 +205,28 @@ class RocketMqJavaClientIT {
 
     @Test
     void everythingAcknowledgedIsReceivedAlthoughTheLeaderIsKilledInTheMiddle() throws Exception {
-        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
+        sendAcrossFailover(TestCluster.officialClient(cluster.endpoints(), true), "kill");
+    }
+
+    @Test
+    @LongRun
+    void noSendFailsInAFailoverWithTheDefaultRequestTimeout() throws Exception {
+        sendAcrossFailover(TestCluster.officialClientWithDefaultTimeout(cluster.endpoints()), "kill-default");
+    }
+
+    private static void sendAcrossFailover(RocketMqClientFactory client, String topic) throws Exception {
         Set<String> sent;
         int killed;
-        try (Producer producer = client.producer("kill")) {
-            sent = new java.util.HashSet<>(send(producer, "kill", 0, 300));
+        try (Producer producer = client.producer(topic)) {
+            sent = new java.util.HashSet<>(send(producer, topic, 0, 300));
             killed = cluster.awaitLeader();
             cluster.kill(killed);
-            sent.addAll(send(producer, "kill", 300, 600));
+            sent.addAll(send(producer, topic, 300, 600));
         }
         cluster.restart(killed);
 
-        assertThat(receive(client, "kill-group", "kill", sent.size())).isEqualTo(sent);
-        await().atMost(PATIENCE).until(() -> cluster.leader().isPresent());
+        assertThat(receive(client, topic + "-group", topic, sent.size())).isEqualTo(sent);
+        await().until(() -> cluster.leader().isPresent());
     }
 
     private static Set<String> send(RocketMqClientFactory client, String topic, int count) throws Exception {
@@ -249,7 +257,7 @@ class RocketMqJavaClientIT {
             throws Exception {
         Set<String> received = ConcurrentHashMap.newKeySet();
         try (SimpleConsumer consumer = client.simpleConsumer(group, topic, Duration.ofSeconds(2))) {
-            await().atMost(PATIENCE).until(() -> {
+            await().until(() -> {
                 for (MessageView view : consumer.receive(32, Duration.ofSeconds(20))) {
                     received.add(body(view));
                     consumer.ack(view);
@@ -262,7 +270,7 @@ class RocketMqJavaClientIT {
 
     private static MessageView receiveOne(SimpleConsumer consumer) throws Exception {
         List<MessageView> views = new ArrayList<>();
-        await().atMost(PATIENCE).until(() -> {
+        await().until(() -> {
             views.addAll(consumer.receive(1, Duration.ofSeconds(10)));
             return !views.isEmpty();
         });

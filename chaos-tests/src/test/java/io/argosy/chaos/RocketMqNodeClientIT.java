@@ -68,8 +68,7 @@ class RocketMqNodeClientIT {
         }
         consume("push", "node-pushed");
         consume("simple", "node-simple-2");
-        try (ArgosyClient client =
-                        ArgosyClient.builder().endpoints(cluster.endpoints()).build();
+        try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
                 Producer producer = client.producer().build()) {
             for (int i = 0; i < 30; i++) {
                 String body = (i % 10 == 0 ? "bad-" : "good-") + i;

@@ -53,7 +53,7 @@ class RocketMqNodeOrderingIT {
         for (String log : List.of("push.log", "simple.log", "others.log")) {
             await().atMost(PATIENCE).until(() -> node.lines(log).size() > 5);
         }
-        int killed = cluster.leader().orElseThrow();
+        int killed = cluster.awaitLeader();
         cluster.kill(killed);
         cluster.restart(killed);
         int before = sent("round ").size();

@@ -2,6 +2,7 @@ package io.argosy.chaos;
 
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
@@ -13,10 +14,16 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  * Provides one {@link TestCluster} with default settings to all classes that are extended with it. Each class uses its
  * own topics and groups. It may kill servers, but must leave their data and configuration intact.
  */
-final class SharedCluster implements ParameterResolver {
+final class SharedCluster implements BeforeAllCallback, ParameterResolver {
 
     private static final String KEY = "cluster";
     private static final Namespace NAMESPACE = Namespace.create(SharedCluster.class);
+
+    /** JUnit would report a failed assumption in {@link #resolveParameter} as an error. */
+    @Override
+    public void beforeAll(ExtensionContext context) {
+        TestCluster.assumeSupported();
+    }
 
     @Override
     public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {

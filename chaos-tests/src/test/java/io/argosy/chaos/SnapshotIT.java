@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
+import io.argosy.wire.testing.Background;
 import io.argosy.wire.testing.LongRun;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -37,12 +38,12 @@ class SnapshotIT {
     void aReplicaThatMissedATrimCatchesUpUnderLoadAndHasAllBodies() throws Exception {
         try (TestCluster cluster = TestCluster.start("snapshot", SETTINGS)) {
             send(cluster, 0, 300);
-            int behind = cluster.leader().orElseThrow() % 3 + 1;
+            int behind = cluster.awaitLeader() % 3 + 1;
             cluster.kill(behind);
             long had = ReplicaLogComparer.lastIndex(cluster, behind);
             int sent = 300;
             // Until what it needs next is gone: only a snapshot can help then.
-            while (firstSegment(cluster, cluster.leader().orElseThrow()) <= had + 1) {
+            while (firstSegment(cluster, cluster.awaitLeader()) <= had + 1) {
                 send(cluster, sent, sent + 300);
                 sent += 300;
                 assertThat(sent).as("messages until the leader trims").isLessThan(20_000);
@@ -50,11 +51,13 @@ class SnapshotIT {
 
             AtomicBoolean enough = new AtomicBoolean();
             int from = sent;
-            CompletableFuture<Void> load = CompletableFuture.runAsync(() -> {
-                for (int i = from; !enough.get(); i += 20) {
-                    send(cluster, i, i + 20);
-                }
-            });
+            CompletableFuture<Void> load = CompletableFuture.runAsync(
+                    () -> {
+                        for (int i = from; !enough.get(); i += 20) {
+                            send(cluster, i, i + 20);
+                        }
+                    },
+                    Background.THREADS);
             cluster.restart(behind);
             await().atMost(PATIENCE).until(() -> cluster.log(behind).contains("a snapshot is installed"));
             enough.set(true);
@@ -115,7 +118,7 @@ class SnapshotIT {
     private static List<String> stored(TestCluster cluster) {
         List<String> bodies = new ArrayList<>();
         try (RawGrpcClient client =
-                new RawGrpcClient(cluster.replicaAddress(cluster.leader().orElseThrow()), "snapshot-reader")) {
+                new RawGrpcClient(cluster.replicaAddress(cluster.awaitLeader()), "snapshot-reader")) {
             client.readQueue(TOPIC, 0)
                     .forEach(message -> bodies.add(message.getBody().toString(StandardCharsets.UTF_8)));
         }

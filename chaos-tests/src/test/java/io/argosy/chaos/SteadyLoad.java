@@ -7,7 +7,6 @@ import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -17,8 +16,6 @@ import java.util.concurrent.TimeUnit;
 
 /** A message each ten milliseconds to one queue, through the name server; remembers what became of each. */
 final class SteadyLoad implements AutoCloseable {
-
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     private final String topic;
     private final ArgosyClient client;
@@ -34,10 +31,10 @@ final class SteadyLoad implements AutoCloseable {
 
     SteadyLoad(String endpoints, String topic) {
         this.topic = topic;
-        this.client = ArgosyClient.builder().endpoints(endpoints).build();
+        this.client = TestCluster.client(endpoints).build();
         this.producer = client.producer().build();
         var unused = pace.scheduleAtFixedRate(this::send, 0, 10, TimeUnit.MILLISECONDS);
-        await().atMost(PATIENCE).until(() -> !acknowledged.isEmpty());
+        await().until(() -> !acknowledged.isEmpty());
     }
 
     private void send() {
@@ -57,14 +54,14 @@ final class SteadyLoad implements AutoCloseable {
     /** Messages are acknowledged now. */
     void awaitProgress() {
         int before = acknowledged.size();
-        await().atMost(PATIENCE).until(() -> acknowledged.size() > before + 10);
+        await().until(() -> acknowledged.size() > before + 10);
     }
 
     /** Ends the load, every message of which was acknowledged. */
     List<String> finish() throws InterruptedException {
         pace.shutdown();
         assertThat(pace.awaitTermination(60, TimeUnit.SECONDS)).isTrue();
-        await().atMost(PATIENCE).until(() -> acknowledged.size() + failed.size() == sent);
+        await().until(() -> acknowledged.size() + failed.size() == sent);
         assertThat(failed).isEmpty();
         return List.copyOf(acknowledged);
     }

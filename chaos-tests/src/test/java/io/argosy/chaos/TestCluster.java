@@ -8,10 +8,11 @@ import io.argosy.broker.ClusterReadiness.ReplicaState;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.cli.ArgosyMain;
 import io.argosy.cli.connection.ResolvedSubcommand;
+import io.argosy.client.ArgosyClient;
 import io.argosy.embedded.PortBlockReservation;
 import io.argosy.raft.RaftConfig;
 import io.argosy.server.config.HostPort;
-import io.argosy.wire.testing.LongRun;
+import io.argosy.wire.testing.Host;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -36,6 +37,11 @@ import picocli.CommandLine;
  * Every start and restart returns when the cluster is ready.
  */
 final class TestCluster extends ProcessCluster {
+
+    /** The default of both Java clients, which a busy machine can exceed. */
+    static final Duration DEFAULT_REQUEST_TIMEOUT = Duration.ofSeconds(3);
+
+    static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
 
     /** A claim for so many broker groups has the ports of nine replicas. */
     private static final int CLAIMED_GROUPS = 7;
@@ -75,6 +81,7 @@ final class TestCluster extends ProcessCluster {
 
     /** Claims the ports for a cluster of processes. The name server's port is the cluster's base port. */
     static PortBlockReservation claimPorts() {
+        assumeSupported();
         return PortBlockReservation.take(CLAIMED_GROUPS);
     }
 
@@ -212,9 +219,27 @@ final class TestCluster extends ProcessCluster {
         }
     }
 
-    /** Only the long run uses the client's default request timeout of 3 s, which a busy machine can exceed. */
+    /** Returns a builder of the Argosy Java client whose requests do not time out on a busy machine. */
+    static ArgosyClient.Builder client(String endpoints) {
+        return ArgosyClient.builder().endpoints(endpoints).requestTimeout(REQUEST_TIMEOUT);
+    }
+
+    /** Returns a factory of RocketMQ gRPC clients whose requests do not time out on a busy machine. */
     static RocketMqClientFactory officialClient(String endpoints, boolean tls) {
-        return new RocketMqClientFactory(endpoints, tls, Duration.ofSeconds(LongRun.ENABLED ? 3 : 15));
+        return new RocketMqClientFactory(endpoints, tls, REQUEST_TIMEOUT);
+    }
+
+    static RocketMqClientFactory officialClient(String endpoints, boolean tls, String accessKey, String secretKey) {
+        return RocketMqClientFactory.of(endpoints, tls, REQUEST_TIMEOUT, accessKey, secretKey);
+    }
+
+    /** Only for long tests of how a failover affects a client with default settings. */
+    static RocketMqClientFactory officialClientWithDefaultTimeout(String endpoints) {
+        return new RocketMqClientFactory(endpoints, true, DEFAULT_REQUEST_TIMEOUT);
+    }
+
+    static void assumeSupported() {
+        Host.assumeLinux("scripts/cluster.sh, which uses setsid and /proc");
     }
 
     /** A property that Maven sets. */

@@ -48,8 +48,7 @@ class UndeleteIT {
     @Test
     void oldAndNewTopicTogetherHaveAllThatWasAcknowledged() throws Exception {
         try (TestCluster cluster = TestCluster.start("undelete");
-                ArgosyClient client =
-                        ArgosyClient.builder().endpoints(cluster.endpoints()).build();
+                ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
                 Producer producer = client.producer().build()) {
             awaitDone(cluster, "raft", "features", "--raise");
             cluster.argosy("topic", "create", TOPIC);
@@ -68,7 +67,7 @@ class UndeleteIT {
                         .deliverAfter(Duration.ofSeconds(i + 1))
                         .build());
             }
-            RocketMqClientFactory official = new RocketMqClientFactory(cluster.endpoints(), false);
+            RocketMqClientFactory official = TestCluster.officialClient(cluster.endpoints(), false);
 
             Set<String> acknowledged = new HashSet<>();
             try (var theirs = official.producer(TOPIC);
@@ -128,7 +127,7 @@ class UndeleteIT {
     }
 
     private static void killLeaderThenAll(TestCluster cluster) {
-        int leader = cluster.leader().orElseThrow();
+        int leader = cluster.awaitLeader();
         cluster.kill(leader);
         await().atMost(PATIENCE).until(() -> cluster.leader().isPresent());
         IntStream.rangeClosed(1, cluster.nodes()).filter(id -> id != leader).forEach(cluster::kill);

@@ -140,8 +140,7 @@ class UsersIT {
     private void store() throws IOException {
         now.argosy("topic", "create", "steps", "--type", "fifo");
         now.argosy("group", "create", "strict", "--attempts", "1");
-        try (ArgosyClient client =
-                        ArgosyClient.builder().endpoints(before.endpoints()).build();
+        try (ArgosyClient client = TestCluster.client(before.endpoints()).build();
                 Producer producer = client.producer().build();
                 SimpleConsumer strict =
                         client.simpleConsumer("strict").subscribe("bad").build()) {
@@ -168,8 +167,7 @@ class UsersIT {
     /** @param root a file with the secret of a superuser: who reads messages needs a user */
     private void readWhatWasStored(String secret, Path root) throws IOException {
         List<String> steps = new ArrayList<>();
-        try (ArgosyClient client = ArgosyClient.builder()
-                        .endpoints(before.endpoints())
+        try (ArgosyClient client = TestCluster.client(before.endpoints())
                         .accessKey("shop", secret)
                         .build();
                 SimpleConsumer consumer =
@@ -200,7 +198,7 @@ class UsersIT {
         store();
         Set<String> sent = new HashSet<>();
         node.start("old.log", "consume.js", "push", before.endpoints(), "orders", "billing", "*");
-        try (Shop shop = new Shop(new RocketMqClientFactory(before.endpoints(), true), "old")) {
+        try (Shop shop = new Shop(TestCluster.officialClient(before.endpoints(), true), "old")) {
             shop.sendsMore(20);
             for (int replica = 1; replica <= 3; replica++) {
                 int upgraded = replica;
@@ -233,7 +231,7 @@ class UsersIT {
                     secret));
             // One talks to the name server, the other one to the brokers.
             String brokers = now.replicaAddress(1) + ";" + now.replicaAddress(2) + ";" + now.replicaAddress(3);
-            try (Shop signing = new Shop(RocketMqClientFactory.of(brokers, true, "shop", secret), "new")) {
+            try (Shop signing = new Shop(TestCluster.officialClient(brokers, true, "shop", secret), "new")) {
                 shop.finish();
                 sent.addAll(shop.sent);
                 node.stop();

@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Test;
 @LongRun
 class WipedDisksIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final String TOPIC = "wiped";
 
     @Test
@@ -28,9 +27,7 @@ class WipedDisksIT {
 
             cluster.script("restart", "all");
 
-            await().during(Duration.ofSeconds(5))
-                    .atMost(PATIENCE)
-                    .until(() -> cluster.leader().isEmpty());
+            await().during(Duration.ofSeconds(5)).until(() -> cluster.leader().isEmpty());
 
             cluster.script("kill", "all");
             for (int replica = 1; replica <= cluster.nodes(); replica++) {
@@ -40,13 +37,13 @@ class WipedDisksIT {
             cluster.script("start");
 
             send(cluster, "after");
-            try (RawGrpcClient client =
-                    new RawGrpcClient(cluster.replicaAddress(cluster.leader().orElseThrow()), "reader")) {
+            try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(cluster.awaitLeader()), "reader")) {
                 assertThat(client.readQueue(TOPIC, 0))
                         .extracting(message -> message.getBody().toStringUtf8())
                         .containsExactly("after");
             }
-            try (Producer producer = new RocketMqClientFactory(cluster.endpoints(), true).producer(TOPIC)) {
+            try (Producer producer =
+                    TestCluster.officialClient(cluster.endpoints(), true).producer(TOPIC)) {
                 assertThat(producer.send(RocketMqClientFactory.message(TOPIC, "official"))
                                 .getMessageId())
                         .isNotNull();
@@ -59,8 +56,7 @@ class WipedDisksIT {
     }
 
     private static void send(TestCluster cluster, String body) {
-        try (ArgosyClient client =
-                        ArgosyClient.builder().endpoints(cluster.endpoints()).build();
+        try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
                 var producer = client.producer().build()) {
             producer.send(Message.builder(TOPIC, body.getBytes(StandardCharsets.UTF_8))
                     .queueIndex(0)

@@ -18,8 +18,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @LongRun
 class WrongSecretIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
-
     private static TestCluster cluster;
 
     @BeforeAll
@@ -29,7 +27,7 @@ class WrongSecretIT {
 
     @Test
     void replicaWithAnotherSecretHasNoPartInItsGroupUntilItHasTheRightOne() throws Exception {
-        int leader = cluster.leader().orElseThrow();
+        int leader = cluster.awaitLeader();
         int stranger = leader % 3 + 1;
         long term = metric(leader, "argosy_raft_term");
         Path configuration = cluster.folder().resolve("broker-" + stranger + ".yaml");
@@ -40,10 +38,9 @@ class WrongSecretIT {
         cluster.restartWithoutWaiting(stranger);
 
         send(leader, 100);
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(cluster.log(leader))
-                        .containsPattern("peer=" + stranger + " .*cluster secrets of the two sides differ"));
-        await().during(Duration.ofSeconds(3)).atMost(PATIENCE).until(() -> !cluster.ready(stranger));
+        await().untilAsserted(() -> assertThat(cluster.log(leader))
+                .containsPattern("peer=" + stranger + " .*cluster secrets of the two sides differ"));
+        await().during(Duration.ofSeconds(3)).until(() -> !cluster.ready(stranger));
         assertThat(metric(stranger, "argosy_raft_last_index"))
                 .as("entries that reached it")
                 .isLessThan(metric(leader, "argosy_raft_commit_index"));
@@ -51,13 +48,11 @@ class WrongSecretIT {
         assertThat(metric(leader, "argosy_raft_term")).isEqualTo(term);
 
         cluster.kill(leader);
-        await().during(Duration.ofSeconds(3))
-                .atMost(PATIENCE)
-                .until(() -> cluster.leader().isEmpty());
+        await().during(Duration.ofSeconds(3)).until(() -> cluster.leader().isEmpty());
 
         Files.writeString(configuration, good);
         cluster.restartWithoutWaiting(stranger);
-        await().atMost(PATIENCE).until(() -> cluster.leader().isPresent());
+        await().until(() -> cluster.leader().isPresent());
         cluster.restart(leader);
     }
 

@@ -106,8 +106,7 @@ final class ChartControlPlaneIT {
                 .succeeded();
 
         assertThat(notes).contains("argosy.mq.svc:8081").doesNotContain("raft bootstrap");
-        await().atMost(Duration.ofSeconds(60))
-                .until(() -> api.list(CORE + "/pods").size() == 3 + 2 + 1);
+        await().until(() -> api.list(CORE + "/pods").size() == 3 + 2 + 1);
         assertThat(api.request(
                                 "POST",
                                 CORE + "/pods",
@@ -268,17 +267,14 @@ final class ChartControlPlaneIT {
 
     /** Acts only on pods that were listed before the condition was evaluated, so the condition sees each change. */
     private void actAsKubeletUntil(Callable<Boolean> condition) {
-        await().pollInSameThread()
-                .pollInterval(Duration.ofMillis(300))
-                .atMost(Duration.ofSeconds(60))
-                .until(() -> {
-                    List<JsonNode> pods = api.list(CORE + "/pods");
-                    boolean done = condition.call();
-                    for (JsonNode pod : done ? List.<JsonNode>of() : pods) {
-                        advance(pod);
-                    }
-                    return done;
-                });
+        await().pollInSameThread().pollInterval(Duration.ofMillis(300)).until(() -> {
+            List<JsonNode> pods = api.list(CORE + "/pods");
+            boolean done = condition.call();
+            for (JsonNode pod : done ? List.<JsonNode>of() : pods) {
+                advance(pod);
+            }
+            return done;
+        });
     }
 
     private void advance(JsonNode pod) throws Exception {

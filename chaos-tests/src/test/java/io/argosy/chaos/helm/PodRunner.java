@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.chaos.RunDirectoryCleaner;
+import io.argosy.wire.testing.Host;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,6 +38,7 @@ final class PodRunner implements AutoCloseable {
     }
 
     static void assumeSupported() throws IOException, InterruptedException {
+        Host.assumeLinux("network and mount namespaces");
         String check = "command -v curl && unshare --net --mount sh -c 'ip link && nft add table ip t'";
         assumeTrue(
                 Programs.run(List.of("sh", "-c", check)).exitCode() == 0,
