@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * A cluster in this process for development and tests: one name server, a broker group of three replicas, and
  * optionally more broker groups.
  */
-public final class DevCluster implements AutoCloseable {
+public final class DevCluster implements AutoCloseable, Replicas.Owner {
 
     public static final int GROUPS_MAX = 9;
 
@@ -138,6 +138,11 @@ public final class DevCluster implements AutoCloseable {
     private final List<EmbeddedBrokerGroup> groups = new ArrayList<>();
 
     private final EmbeddedBrokerGroup replicas;
+
+    /** Like {@link #start(Path, DevPorts, Hosts)}, on loopback. */
+    public static DevCluster start(Path folder, DevPorts ports) {
+        return start(folder, ports, Hosts.LOOPBACK);
+    }
 
     /**
      * Starts all servers, and bootstraps the broker groups if the data directory is new. Returns before a leader is
@@ -340,6 +345,7 @@ public final class DevCluster implements AutoCloseable {
     }
 
     /** Returns the replicas of the first broker group, to kill or restart them or to advance their clock. */
+    @Override
     public EmbeddedBrokerGroup replicas() {
         return replicas;
     }

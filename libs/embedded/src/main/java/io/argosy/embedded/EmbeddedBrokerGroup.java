@@ -26,7 +26,7 @@ import java.util.function.Predicate;
  * operations are serialized, so no replica is queried while it is being killed. An invalid argument causes an
  * {@link IllegalArgumentException}. An operation that is currently impossible causes an {@link IllegalStateException}.
  */
-public final class EmbeddedBrokerGroup implements AutoCloseable {
+public final class EmbeddedBrokerGroup extends Replicas {
 
     /**
      * The maximum total time by which tests may advance the replicas' clock. It is limited because the timestamp in a
@@ -80,6 +80,7 @@ public final class EmbeddedBrokerGroup implements AutoCloseable {
     }
 
     /** Returns the broker of a running replica. */
+    @Override
     public synchronized Broker broker(int id) {
         return running(id).broker;
     }
@@ -99,11 +100,13 @@ public final class EmbeddedBrokerGroup implements AutoCloseable {
     }
 
     /** Returns the IDs of the replicas that were killed and not restarted. */
+    @Override
     public synchronized List<Integer> dead() {
         return configs.keySet().stream().filter(id -> !running.containsKey(id)).toList();
     }
 
     /** Returns the ID of the leader, waiting for an election if necessary. */
+    @Override
     public synchronized int leader() {
         return awaitLeader("a leader", broker -> true);
     }
@@ -144,6 +147,7 @@ public final class EmbeddedBrokerGroup implements AutoCloseable {
     }
 
     /** Stops a replica abruptly, as a crash would. Its data is kept. */
+    @Override
     public synchronized void kill(int id) {
         RunningReplica replica = running(id);
         replica.killed.set(true);
@@ -155,6 +159,7 @@ public final class EmbeddedBrokerGroup implements AutoCloseable {
      * Kills the leader and returns its replica ID, without waiting for a new election. Throws instead if the remaining
      * replicas would be too few to elect a leader.
      */
+    @Override
     public synchronized int killLeader() {
         int leader = leader();
         if (!isMajority(running.size() - 1)) {
@@ -172,6 +177,7 @@ public final class EmbeddedBrokerGroup implements AutoCloseable {
      *
      * @throws ServerStartException if another process has taken its ports in the meantime
      */
+    @Override
     public synchronized void start(int id) {
         if (running.containsKey(id)) {
             throw new IllegalStateException("replica " + id + " is running: only a killed replica can be started");
@@ -216,6 +222,7 @@ public final class EmbeddedBrokerGroup implements AutoCloseable {
      * Advances the clock by the given time, truncated to milliseconds; see {@link Broker#pass}. Returns once the
      * delayed messages that became due are in their queues, and messages past their retention are deleted.
      */
+    @Override
     public synchronized void pass(Duration time) {
         if (time.isNegative()) {
             throw new IllegalArgumentException("the duration for pass must be zero or more, not " + time);
@@ -235,11 +242,13 @@ public final class EmbeddedBrokerGroup implements AutoCloseable {
     }
 
     /** Returns the total time by which {@link #pass} has advanced the clock. */
+    @Override
     public Duration passed() {
         return passed;
     }
 
     /** Returns the broker group's wall clock. */
+    @Override
     public InstantSource clock() {
         return () -> Instant.now().plus(passed);
     }

@@ -21,6 +21,11 @@ import java.util.UUID;
  */
 public record Superuser(String name, String secret) {
 
+    /** Like {@link #create(String, EmbeddedBrokerGroup)}, for programs that use the former name of that class. */
+    public static Superuser create(String name, Replicas replicas) {
+        return create(name, (EmbeddedBrokerGroup) replicas);
+    }
+
     /**
      * Creates the user with a random secret, and returns once all replicas have applied the change.
      *

@@ -1,0 +1,38 @@
+package io.argosy.embedded;
+
+import io.argosy.broker.Broker;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+
+/** The former name of {@link EmbeddedBrokerGroup}, which documents the methods. Existing programs refer to it. */
+public abstract sealed class Replicas implements AutoCloseable permits EmbeddedBrokerGroup {
+
+    /** Makes the compiler also generate {@link DevCluster#replicas} with its former return type. */
+    interface Owner {
+        Replicas replicas();
+    }
+
+    Replicas() {}
+
+    public abstract Broker broker(int id);
+
+    public abstract List<Integer> dead();
+
+    public abstract int leader();
+
+    public abstract void kill(int id);
+
+    public abstract int killLeader();
+
+    public abstract void start(int id);
+
+    public abstract void pass(Duration time);
+
+    public abstract Duration passed();
+
+    public abstract InstantSource clock();
+
+    @Override
+    public abstract void close();
+}
