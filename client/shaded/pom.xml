@@ -73,22 +73,6 @@
           </execution>
         </executions>
       </plugin>
-      <!-- The test of the public API once more, on the packed jar. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-failsafe-plugin</artifactId>
-        <configuration>
-          <classesDirectory>${project.build.directory}/${project.build.finalName}.jar</classesDirectory>
-          <testClassesDirectory>${project.basedir}/../core/target/test-classes</testClassesDirectory>
-          <includes>
-            <include>PublicApiTest</include>
-          </includes>
-          <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
-          <classpathDependencyExcludes>
-            <exclude>io.argosy:*</exclude>
-          </classpathDependencyExcludes>
-        </configuration>
-      </plugin>
     </plugins>
   </build>
 </project>

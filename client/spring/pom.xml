@@ -107,6 +107,10 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
+          <excludes>
+            <exclude>**/*$*</exclude>
+            <exclude>PublicApiTest</exclude>
+          </excludes>
           <classpathDependencyExcludes>
             <exclude>io.argosy:argosy-test</exclude>
           </classpathDependencyExcludes>
@@ -117,6 +121,10 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
+          <includes>
+            <include>**/*IT.java</include>
+            <include>PublicApiTest</include>
+          </includes>
           <classpathDependencyExcludes>
             <exclude>io.argosy:argosy-client-plain</exclude>
             <exclude>io.argosy:argosy-proto</exclude>

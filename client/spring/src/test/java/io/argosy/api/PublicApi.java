@@ -1,9 +1,9 @@
-package io.argosy.client;
+package io.argosy.api;
 
+import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.joining;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
@@ -11,51 +11,67 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Member;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
-import java.net.URI;
-import java.net.URISyntaxException;
-import java.nio.file.FileSystem;
-import java.nio.file.FileSystems;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.springframework.core.io.Resource;
+import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
 
-/**
- * What compiled programs can see of this package, a line for each fact, with types as byte code names them.
- */
+/** Lists what compiled programs can use of some packages, one fact per line, with types as bytecode names them. */
 final class PublicApi {
 
-    private static final String PACKAGE = PublicApi.class.getPackageName();
+    /** Replaces the name of a type that is not public API, and may therefore be renamed. */
+    static final String INTERNAL = "internal";
+
+    /** The prefix of the packages that {@code argosy-test} bundles, including the embedded cluster. */
+    private static final String RELOCATED = "io.argosy.shaded.test.";
+
+    private static final Pattern ARGOSY_TYPE = Pattern.compile("io[./]argosy[./][\\w./$]+");
     private static final String ABSTRACT = "abstract ";
 
     private PublicApi() {}
 
-    /**
-     * Prints the lines for the client on the class path: {@code public-api.txt} at each release. Lines may come, not
-     * go.
-     */
-    public static void main(String[] args) {
-        lines().forEach(System.out::println);
+    static Set<String> lines(Set<String> packages) throws IOException {
+        Set<String> lines = new TreeSet<>();
+        for (String name : packages) {
+            for (String line : describe(types(name))) {
+                lines.add(ARGOSY_TYPE
+                        .matcher(line)
+                        .replaceAll(type -> Matcher.quoteReplacement(stableName(type.group(), packages))));
+            }
+        }
+        return lines;
     }
 
-    static Set<String> lines() {
+    private static String stableName(String type, Set<String> packages) {
+        String original = type.replace('/', '.').startsWith(RELOCATED) ? type.substring(RELOCATED.length()) : type;
+        return packages.contains(packageOf(original.replace('/', '.'))) ? original : INTERNAL;
+    }
+
+    static String packageOf(String type) {
+        return type.substring(0, type.lastIndexOf('.'));
+    }
+
+    private static Set<String> describe(List<Class<?>> types) {
         Set<String> lines = new TreeSet<>();
-        for (Class<?> type : types()) {
+        for (Class<?> type : types) {
             lines.add(type.getName() + (type.isInterface() ? " is an interface" : " is a class"));
             if (isExtensible(type)) {
                 lines.add(type.getName() + " can be extended");
             }
-            Stream.concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
+            supertypes(type)
+                    .filter(PublicApi::isVisible)
                     .forEach(each -> lines.add(type.getName() + " is a " + each.getName()));
             for (Constructor<?> each : type.getDeclaredConstructors()) {
                 add(lines, type, each, "<init>" + descriptor(void.class, each) + exceptions(each));
             }
             for (Class<?> from = type;
-                    from != null && from.getName().startsWith(PACKAGE);
+                    from != null && from.getName().startsWith(type.getPackageName());
                     from = from.getSuperclass()) {
                 for (Method each : from.getDeclaredMethods()) {
                     add(lines, type, each, each.getName() + descriptor(each.getReturnType(), each) + exceptions(each));
@@ -66,6 +82,13 @@ final class PublicApi {
             }
         }
         return lines;
+    }
+
+    private static Stream<Class<?>> supertypes(Class<?> type) {
+        return Stream.<Class<?>>concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
+                .flatMap(each -> each.getName().startsWith(type.getPackageName())
+                        ? Stream.concat(Stream.of(each), supertypes(each))
+                        : Stream.of(each));
     }
 
     /** Whether a program that implements the type must have this method. */
@@ -80,7 +103,9 @@ final class PublicApi {
         int modifiers = member.getModifiers();
         boolean seen = Modifier.isPublic(modifiers) || (Modifier.isProtected(modifiers) && isExtensible(type));
         if (seen) {
-            boolean missing = Modifier.isAbstract(modifiers) && isExtensible(type);
+            boolean missing = Modifier.isAbstract(modifiers)
+                    && isExtensible(type)
+                    && !(member instanceof Method element && element.getDefaultValue() != null);
             lines.add(
                     type.getName() + " " + (Modifier.isStatic(modifiers) ? "static " : missing ? ABSTRACT : "") + text);
         }
@@ -118,36 +143,19 @@ final class PublicApi {
         }
     }
 
-    /** Public types of the package itself; those of internal are no API. */
-    private static List<Class<?>> types() {
-        try {
-            URI place = ArgosyClient.class
-                    .getProtectionDomain()
-                    .getCodeSource()
-                    .getLocation()
-                    .toURI();
-            Path code = Path.of(place);
-            if (Files.isDirectory(code)) {
-                return types(code);
+    /** Returns the public types of a package, without its subpackages. */
+    private static List<Class<?>> types(String packageName) throws IOException {
+        List<Class<?>> types = new ArrayList<>();
+        for (String name : List.of(packageName, RELOCATED + packageName)) {
+            String pattern = "classpath*:" + name.replace('.', '/') + "/*.class";
+            for (Resource file : new PathMatchingResourcePatternResolver().getResources(pattern)) {
+                if (!file.getURL().getPath().contains("/test-classes/")) {
+                    types.add(
+                            load(name + "." + requireNonNull(file.getFilename()).replace(".class", "")));
+                }
             }
-            try (FileSystem jar = FileSystems.newFileSystem(URI.create("jar:" + place), Map.of())) {
-                return types(jar.getPath("/"));
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        } catch (URISyntaxException e) {
-            throw new IllegalStateException(e);
         }
-    }
-
-    private static List<Class<?>> types(Path root) throws IOException {
-        try (Stream<Path> files = Files.list(root.resolve(PACKAGE.replace('.', '/')))) {
-            return files.map(file -> file.getFileName().toString())
-                    .filter(name -> name.endsWith(".class") && !name.equals("package-info.class"))
-                    .<Class<?>>map(name -> load(PACKAGE + "." + name.substring(0, name.length() - ".class".length())))
-                    .filter(PublicApi::isVisible)
-                    .toList();
-        }
+        return types.stream().filter(PublicApi::isVisible).toList();
     }
 
     private static boolean isVisible(Class<?> type) {

@@ -1,0 +1,80 @@
+package io.argosy.api;
+
+import static java.util.stream.Collectors.toSet;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Programs that were compiled against an earlier release keep working with the packaged jars. This test is in the
+ * starter's module because only its integration tests have all those jars. {@code -Dargosy.golden=write} records new
+ * signatures.
+ */
+final class PublicApiTest {
+
+    private static final Path PAGE = Path.of("../../docs/reference/public-api.md");
+    private static final Path RECORD = Path.of("src/test/resources/io/argosy/api/public-api.txt");
+    private static final Pattern TABLE_ROW = Pattern.compile("^\\| *`?(io\\.[\\w.]+)", Pattern.MULTILINE);
+
+    private final Set<String> packages;
+    private final Set<String> current;
+    private final Set<String> recorded;
+
+    PublicApiTest() throws IOException {
+        packages = TABLE_ROW
+                .matcher(Files.readString(PAGE))
+                .results()
+                .map(row -> row.group(1))
+                .collect(toSet());
+        current = PublicApi.lines(packages);
+        recorded = new TreeSet<>(Files.readAllLines(RECORD));
+    }
+
+    @Test
+    void nothingThatProgramsUseIsMissingOrChanged() {
+        assertThat(recorded).filteredOn(line -> !current.contains(line)).isEmpty();
+    }
+
+    @Test
+    void interfacesThatApplicationsImplementRequireNoNewMethod() {
+        assertThat(newRequiredMethods()).isEmpty();
+    }
+
+    @Test
+    void onlyTheEmbeddedClusterExposesInternalTypes() {
+        assertThat(current)
+                .filteredOn(line -> !line.startsWith("io.argosy.embedded."))
+                .noneMatch(line -> line.contains(PublicApi.INTERNAL));
+    }
+
+    @Test
+    void thePageListsExactlyTheRecordedPackages() throws IOException {
+        if ("write".equals(System.getProperty("argosy.golden"))
+                && newRequiredMethods().isEmpty()) {
+            recorded.addAll(current);
+            Files.write(RECORD, recorded);
+        }
+
+        assertThat(recorded.stream()
+                        .map(line -> PublicApi.packageOf(typeOf(line)))
+                        .distinct())
+                .containsExactlyInAnyOrderElementsOf(packages);
+    }
+
+    private Set<String> newRequiredMethods() {
+        return current.stream()
+                .filter(line -> PublicApi.isAskedOfPrograms(line) && !recorded.contains(line))
+                .filter(line -> recorded.contains(typeOf(line) + " can be extended"))
+                .collect(toSet());
+    }
+
+    private static String typeOf(String line) {
+        return line.substring(0, line.indexOf(' '));
+    }
+}
