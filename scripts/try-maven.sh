@@ -72,7 +72,7 @@ echo "ok  argosy-client brings: $children"
 # The lines that the examples print on success.
 endings=("All tasks are done." "Everybody has everything." "Each group has what it asked for." "All orders are shipped."
   "ms: the tea is ready" "Delivered: payment-3" "The first worker is too late" "12 * 12 = 144")
-for commit in 8335428 fc4db6e 87d45687 91d7ca40; do
+for commit in 8335428 fc4db6e 87d45687 91d7ca40 2990eb71; do
   old=$work/$commit
   mkdir -p "$old/classes"
   git archive "$commit" | tar -x -C "$old"
@@ -83,9 +83,11 @@ for commit in 8335428 fc4db6e 87d45687 91d7ca40; do
     done
     expected+=("${endings[@]}")
   fi
+  client=$old/client/core/src/main/java:$old/libs/wire/src/main/java
+  [ -d "$old/client/core" ] || client=$old/client/src/main/java:$old/wire/src/main/java
   # The old client's sources replace its jar: the compiler reads their signatures and writes only the programs' classes.
   "$own_jdk/bin/javac" -implicit:none -Xprefer:source -proc:none -encoding UTF-8 -d "$old/classes" \
-    -sourcepath "$old/client/src/main/java:$old/wire/src/main/java" -cp "$(cat client/core/target/classpath)" "${sources[@]}" \
+    -sourcepath "$client" -cp "$(cat client/core/target/classpath)" "${sources[@]}" \
     >"$work/log" 2>&1 || fail "compiling against $commit"
   timeout 300 "$own_jdk/bin/java" -XX:TieredStopAtLevel=1 "-Dargosy.test.log=$old/servers.log" \
     -cp "$old/classes:$(cat "$work/classpath")" client/junit/src/it/old/RunPrograms.java "${programs[@]}" >"$work/log" 2>&1 ||
