@@ -48,14 +48,6 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 final class GoldenDataDirectoriesTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
-
-    /**
-     * The replicas' time when a folder is reopened, whatever the date of the machine. It must be later than the end of
-     * every lease in the newest folder.
-     */
-    private static final Instant REOPENED_AT = Instant.parse("2026-12-27T09:15:00Z");
-
     enum Written {
         LEVEL_1_FSYNC("level-1/fsync", FlushMode.FSYNC),
         LEVEL_1_ASYNC("level-1/async", FlushMode.ASYNC),
@@ -65,12 +57,21 @@ final class GoldenDataDirectoriesTest {
         LEVEL_13("level-13/fsync", FlushMode.FSYNC),
         LEVEL_14("level-14/fsync", FlushMode.FSYNC),
         LEVEL_15("level-15/fsync", FlushMode.FSYNC),
-        LEVEL_16("level-16/fsync", FlushMode.FSYNC);
+        LEVEL_16("level-16/fsync", FlushMode.FSYNC),
+        LEVEL_16_WITH_BACKUP("level-16/with-backup", FlushMode.FSYNC, "2026-12-28T05:00:00Z");
 
         private final String name;
         private final FlushMode flush;
 
+        /** The replicas' time when they are reopened. It must be later than the end of every lease in their data. */
+        private final Instant reopenedAt;
+
         Written(String name, FlushMode flush) {
+            this(name, flush, "2026-12-27T09:15:00Z");
+        }
+
+        Written(String name, FlushMode flush, String reopenedAt) {
+            this.reopenedAt = Instant.parse(reopenedAt);
             this.name = name;
             this.flush = flush;
         }
@@ -199,8 +200,35 @@ final class GoldenDataDirectoriesTest {
     }
 
     @Test
-    void level16KeepsSavedMessagesAndReserves() throws Exception {
-        unpack(Written.LEVEL_16);
+    void anEncryptedBackupOfAnEarlierReleaseIsRestoredWhole() throws Exception {
+        Written written = Written.LEVEL_16_WITH_BACKUP;
+        unpack(written);
+
+        Path restored = new GoldenBackup(folder).restore(written.reopenedAt);
+
+        try (StoppedReplica replica =
+                StoppedReplica.open(LocalCluster.dataFolder(restored, 1), GoldenWriter.storage(written.flush))) {
+            assertThat(replica.rows()).isEqualTo(expected("rows-restored"));
+            assertThat(replica.view())
+                    .containsAll(expected("view-2").stream()
+                            .filter(line -> line.matches("(topic|message|change|user) .*"))
+                            .toList())
+                    .anyMatch(line -> line.endsWith(OfficialOrders.text(GoldenBackup.ORDER_AFTER_CHECKPOINT)));
+        }
+        try (LocalCluster cluster = reopen(written, restored, 1);
+                ArgosyClient client = client(cluster)) {
+            assertThat(consume(client, "travellers", GoldenLevel16Features.TOPIC, 2))
+                    .as("saved messages")
+                    .containsExactly("booking 1", "booking 2");
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(
+            value = Written.class,
+            names = {"LEVEL_16", "LEVEL_16_WITH_BACKUP"})
+    void level16KeepsSavedMessagesAndReserves(Written written) throws Exception {
+        unpack(written);
         try (StoppedReplica replica = open(1, FlushMode.FSYNC)) {
             assertThat(replica.rows())
                     .filteredOn(row -> row.startsWith("saved "))
@@ -245,15 +273,9 @@ final class GoldenDataDirectoriesTest {
     @Test
     void leasedAndDelayedMessagesOfLevel10AreDeliveredWhenTheirTimeHasPassed() throws Exception {
         unpack(Written.LEVEL_10);
-        try (LocalCluster cluster = LocalCluster.reopen(
-                        folder, 3, GoldenWriter.storage(FlushMode.FSYNC), GoldenWriter.disk(), REOPENED_AT);
-                ArgosyClient client = ArgosyClient.builder()
-                        .endpoints(cluster.endpoints())
-                        .accessKey(GoldenFeatures.USER, GoldenFeatures.SECRET)
-                        .tlsToAnybody()
-                        .requestTimeout(OfficialOrders.REQUEST_TIMEOUT)
-                        .build()) {
-            await().atMost(PATIENCE).until(() -> {
+        try (LocalCluster cluster = reopen(Written.LEVEL_10, folder, 3);
+                ArgosyClient client = client(cluster)) {
+            await().until(() -> {
                 int leader = cluster.awaitLeader();
                 var unused = cluster.admin(leader).raiseFeatures(RaiseFeaturesRequest.getDefaultInstance());
                 return cluster.broker(leader).hasAllFeatures();
@@ -303,8 +325,7 @@ final class GoldenDataDirectoriesTest {
     @EnumSource(Written.class)
     void aGroupOfAnEarlierReleaseGoesOn(Written written) throws Exception {
         unpack(written);
-        try (LocalCluster cluster =
-                LocalCluster.reopen(folder, 3, GoldenWriter.storage(written.flush), GoldenWriter.disk(), REOPENED_AT)) {
+        try (LocalCluster cluster = reopen(written, folder, 3)) {
             OfficialOrders orders = written.compareTo(Written.LEVEL_7) >= 0
                     ? new OfficialOrders(cluster.endpoints(), GoldenFeatures.USER, GoldenFeatures.SECRET)
                     : new OfficialOrders(cluster.endpoints());
@@ -334,7 +355,7 @@ final class GoldenDataDirectoriesTest {
 
     /** Also with the older log, where a replica began with a snapshot. */
     private static void awaitEqual(LocalCluster cluster) {
-        await().atMost(PATIENCE).until(() -> {
+        await().until(() -> {
             Set<Long> applied = new HashSet<>();
             for (int id = 1; id <= 3; id++) {
                 var status = cluster.broker(id).node().status();
@@ -342,6 +363,20 @@ final class GoldenDataDirectoriesTest {
             }
             return applied.size() == 1 && !applied.contains(-1L);
         });
+    }
+
+    private static LocalCluster reopen(Written written, Path directory, int replicas) throws Exception {
+        return LocalCluster.reopen(
+                directory, replicas, GoldenWriter.storage(written.flush), GoldenWriter.disk(), written.reopenedAt);
+    }
+
+    private static ArgosyClient client(LocalCluster cluster) {
+        return ArgosyClient.builder()
+                .endpoints(cluster.endpoints())
+                .requestTimeout(OfficialOrders.REQUEST_TIMEOUT)
+                .accessKey(GoldenFeatures.USER, GoldenFeatures.SECRET)
+                .tlsToAnybody()
+                .build();
     }
 
     private StoppedReplica open(int id, FlushMode flush) throws IOException {

@@ -46,8 +46,6 @@ import java.util.Optional;
 /** Something of each feature that came with levels 2 to 7, for {@link GoldenWriter}. */
 final class GoldenFeatures {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
-
     /** A user that may do everything, and its secret. */
     static final String USER = "captain";
 
@@ -61,7 +59,7 @@ final class GoldenFeatures {
         this.cluster = cluster;
     }
 
-    void store() throws Exception {
+    void store(boolean withSearchFiles) throws Exception {
         writer.commit(new RaiseFeatureLevel(GoldenWriter.now(), Feature.LEVEL_SUPPORTED));
         writer.commit(new CreateTopic(
                 GoldenWriter.now(), "steps", 2, GoldenWriter.FOR_EVER, FullLogPolicy.REFUSE, TopicType.FIFO));
@@ -78,8 +76,7 @@ final class GoldenFeatures {
                         Optional.of(List.of(Duration.ofMillis(10))),
                         Optional.of(ConsumerGroupSettings.StartPosition.EARLIEST),
                         Optional.empty())));
-        try (ArgosyClient client =
-                        ArgosyClient.builder().endpoints(cluster.endpoints()).build();
+        try (ArgosyClient client = cluster.client();
                 Producer producer = client.producer()
                         .transactionChecker(message -> TransactionDecision.UNKNOWN)
                         .build()) {
@@ -90,7 +87,9 @@ final class GoldenFeatures {
             change();
             goAhead(client);
             keepFilter(client);
-            longMessages(producer);
+            if (withSearchFiles) {
+                longMessages(producer);
+            }
         }
     }
 
@@ -139,12 +138,11 @@ final class GoldenFeatures {
                 .build()) {
             collectors.ack(receive(collectors, 1).get(0));
         }
-        await().atMost(PATIENCE)
-                .until(() -> admin().describeGroup(DescribeGroupRequest.newBuilder()
-                                        .setName("collectors")
-                                        .build())
-                                .getAbsentFiltersCount()
-                        > 0);
+        await().until(() -> admin().describeGroup(DescribeGroupRequest.newBuilder()
+                                .setName("collectors")
+                                .build())
+                        .getAbsentFiltersCount()
+                > 0);
     }
 
     /** So that each replica has a file for searches. */
@@ -155,7 +153,7 @@ final class GoldenFeatures {
                     .keys("page" + i)
                     .build());
         }
-        await().atMost(PATIENCE).until(() -> List.of(1, 2, 3).stream().allMatch(id -> writer.holdsSearchFile(id)));
+        await().until(() -> List.of(1, 2, 3).stream().allMatch(id -> writer.holdsSearchFile(id)));
     }
 
     /** From then on each client must sign, and has rights and quotas. */
@@ -247,7 +245,7 @@ final class GoldenFeatures {
 
     static List<ReceivedMessage> receive(SimpleConsumer consumer, int count) {
         List<ReceivedMessage> received = new ArrayList<>();
-        await().atMost(PATIENCE).until(() -> {
+        await().until(() -> {
             received.addAll(consumer.receive(count, Duration.ofHours(1)));
             return received.size() >= count;
         });

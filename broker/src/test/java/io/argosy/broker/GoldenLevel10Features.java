@@ -41,8 +41,6 @@ import java.util.concurrent.CountDownLatch;
 /** Stores an example of each feature of levels 8 to 10, for {@link GoldenWriter}. */
 final class GoldenLevel10Features {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
-
     private final GoldenWriter writer;
     private final LocalCluster cluster;
 
@@ -57,7 +55,7 @@ final class GoldenLevel10Features {
         }
         writer.commit(new CreateTopic(
                 GoldenWriter.now(), "stops", 1, GoldenWriter.FOR_EVER, FullLogPolicy.DELETE_OLDEST, TopicType.FIFO));
-        try (ArgosyClient client = client();
+        try (ArgosyClient client = cluster.client();
                 Producer producer = client.producer().build()) {
             deleteAndUndelete(client, producer);
             recordFailure(client, producer);
@@ -81,7 +79,7 @@ final class GoldenLevel10Features {
     void leaveLeasesInFlight() {
         CountDownLatch blocked = new CountDownLatch(7); // parcels 1 to 5, stops 1 and 2
         CountDownLatch never = new CountDownLatch(1);
-        ArgosyClient client = client();
+        ArgosyClient client = cluster.client();
         for (String topic : List.of("parcels", "stops")) {
             var unused = client.pushConsumer(topic + "-couriers")
                     .subscribe(topic)
@@ -95,7 +93,7 @@ final class GoldenLevel10Features {
                     })
                     .build();
         }
-        await().atMost(PATIENCE).until(() -> blocked.getCount() == 0);
+        await().until(() -> blocked.getCount() == 0);
     }
 
     /** Leaves one topic and one consumer group deleted, and restores another of each. */
@@ -157,7 +155,7 @@ final class GoldenLevel10Features {
                 })
                 .build();
         try (inspector) {
-            await().atMost(PATIENCE).until(() -> failures.getCount() == 0);
+            await().until(() -> failures.getCount() == 0);
         }
     }
 
@@ -200,15 +198,11 @@ final class GoldenLevel10Features {
 
     /** Retries, because a consumer group cannot be deleted until the broker has noticed that its consumer left. */
     private static void awaitOk(Callable<AdminStatus> request) {
-        await().atMost(PATIENCE).until(request, status -> status.getCode() == AdminCode.ADMIN_CODE_OK);
+        await().until(request, status -> status.getCode() == AdminCode.ADMIN_CODE_OK);
     }
 
     private AdminGrpc.AdminBlockingStub admin() throws Exception {
         return cluster.admin(cluster.awaitLeader());
-    }
-
-    private ArgosyClient client() {
-        return ArgosyClient.builder().endpoints(cluster.endpoints()).build();
     }
 
     private static byte[] bytes(String text) {

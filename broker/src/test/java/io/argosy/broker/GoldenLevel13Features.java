@@ -25,8 +25,6 @@ final class GoldenLevel13Features {
 
     static final Duration ACK_TIMEOUT = Duration.ofMinutes(7);
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
-
     private final GoldenWriter writer;
     private final LocalCluster cluster;
 
@@ -62,6 +60,6 @@ final class GoldenLevel13Features {
             receive(deadLetters, 1);
         }
         RedriveRequest redrive = RedriveRequest.newBuilder().setGroup("clerks").build();
-        await().atMost(PATIENCE).until(() -> admin.redriveToGroup(redrive), response -> response.getMoved() == 1);
+        await().until(() -> admin.redriveToGroup(redrive), response -> response.getMoved() == 1);
     }
 }

@@ -37,6 +37,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -50,6 +51,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
+import org.awaitility.Awaitility;
 
 /**
  * Writes what {@link GoldenDataDirectoriesTest} opens: the data folders of a small group, and in words what is in them. To be
@@ -59,11 +61,12 @@ import java.util.zip.ZipOutputStream;
  * java -cp TEST_CLASSPATH io.argosy.broker.GoldenWriter fsync fsync.zip
  * java -cp TEST_CLASSPATH io.argosy.broker.GoldenWriter async async.zip
  * java -cp TEST_CLASSPATH io.argosy.broker.GoldenWriter fsync fsync.zip features
+ * java -cp TEST_CLASSPATH io.argosy.broker.GoldenWriter fsync with-backup.zip backup
  * </pre>
  *
  * Replica 1 is stopped in order, 2 and 3 are killed. Where the flush is async, 3 dies while it takes a snapshot over,
  * and the log of the others is trimmed; else the log is whole from its first entry on, and one replica had to take some
- * of it back.
+ * of it back. The last command also writes a {@link GoldenBackup}.
  */
 final class GoldenWriter {
 
@@ -76,7 +79,6 @@ final class GoldenWriter {
     private static final int KILLED = 137;
     private static final String EXPECTED = "expected";
     private static final String ACKED = "acked.txt";
-    private static final String FEATURES = "features";
 
     /** Of the machine that wrote the folders, as it called the time since its start. */
     private static final UUID BOOT = new UUID(0xa1905, 0x901de2);
@@ -102,8 +104,11 @@ final class GoldenWriter {
     public static void main(String[] args) throws Exception {
         FlushMode flush = FlushMode.valueOf(args[0].toUpperCase(Locale.ROOT));
         Path target = Path.of(args[1]);
+        String contents = args.length > 2 ? args[2] : "none";
+        boolean withBackup = contents.equals("backup");
+        Awaitility.setDefaultTimeout(PATIENCE);
         if (Files.isDirectory(target)) {
-            write(target, flush, args.length > 2 && args[2].equals(FEATURES));
+            write(target, flush, withBackup || contents.equals("features"), withBackup);
             return;
         }
         Path folder = Files.createTempDirectory("golden");
@@ -114,20 +119,20 @@ final class GoldenWriter {
                         GoldenWriter.class.getName(),
                         args[0],
                         folder.toString(),
-                        args.length > 2 ? args[2] : "none")
+                        contents)
                 .inheritIO()
                 .start();
         if (group.waitFor() != KILLED) {
             throw new IllegalStateException("the group ended with " + group.exitValue());
         }
-        pack(folder, flush, target);
+        pack(folder, flush, withBackup, target);
         System.out.println("wrote " + target + ", " + Files.size(target) + " bytes, from " + folder);
         System.exit(0);
     }
 
     // ---- the group ----
 
-    private static void write(Path folder, FlushMode flush, boolean features) throws Exception {
+    private static void write(Path folder, FlushMode flush, boolean features, boolean withBackup) throws Exception {
         Disk disk = disk();
         LocalCluster cluster =
                 LocalCluster.create(folder, 3, RaftConfig.ReplicationLimits.DEFAULT, storage(flush), disk);
@@ -140,8 +145,9 @@ final class GoldenWriter {
         GoldenFeatures newer = new GoldenFeatures(writer, cluster);
         GoldenLevel10Features level10 = new GoldenLevel10Features(writer, cluster);
         if (features) {
-            await().atMost(PATIENCE).until(() -> cluster.awaitLeader() == 2);
-            newer.store();
+            await().until(() -> cluster.awaitLeader() == 2);
+            // Search files need 8 MiB of messages, which cannot be compressed once the backup has encrypted them.
+            newer.store(!withBackup);
             level10.store();
             new GoldenLevel13Features(writer, cluster).store();
             new GoldenLevel14Features(writer, cluster).store();
@@ -218,8 +224,7 @@ final class GoldenWriter {
 
     /** Of our own client: compact batches, with all that a message can have. */
     private void messages(String name, int count, Compression compression) {
-        try (ArgosyClient client =
-                        ArgosyClient.builder().endpoints(cluster.endpoints()).build();
+        try (ArgosyClient client = cluster.client();
                 Producer producer = client.producer().compression(compression).build()) {
             for (int i = 0; i < count; i++) {
                 producer.send(Message.builder(
@@ -238,13 +243,12 @@ final class GoldenWriter {
 
     /** Some orders are acknowledged, some held, one was given back; and somebody pulls. */
     private void consume() throws Exception {
-        try (ArgosyClient client =
-                ArgosyClient.builder().endpoints(cluster.endpoints()).build()) {
+        try (ArgosyClient client = cluster.client()) {
             try (SimpleConsumer consumer = client.simpleConsumer("readers")
                     .subscribe(OfficialOrders.TOPIC)
                     .build()) {
                 List<ReceivedMessage> received = new ArrayList<>();
-                await().atMost(PATIENCE).until(() -> {
+                await().until(() -> {
                     received.addAll(consumer.receive(16, Duration.ofMinutes(2)));
                     return received.size() >= ORDERS / 2;
                 });
@@ -311,8 +315,7 @@ final class GoldenWriter {
     /** While replica 3 is down, the others drop the first files of the log. */
     private void trimFiles(Disk disk) throws Exception {
         cluster.stopBroker(3);
-        try (ArgosyClient client =
-                        ArgosyClient.builder().endpoints(cluster.endpoints()).build();
+        try (ArgosyClient client = cluster.client();
                 Producer producer = client.producer().build()) {
             byte[] body = "a long bill ".repeat(20_000).getBytes(UTF_8);
             for (int i = 0; i < 12; i++) {
@@ -327,9 +330,8 @@ final class GoldenWriter {
             cluster.startBroker(id, disk);
             cluster.awaitLeader();
         }
-        await().atMost(PATIENCE)
-                .until(() -> cluster.broker(1).node().status().firstIndex() > 1
-                        && cluster.broker(2).node().status().firstIndex() > 1);
+        await().until(() -> cluster.broker(1).node().status().firstIndex() > 1
+                && cluster.broker(2).node().status().firstIndex() > 1);
     }
 
     /** Written in the background, once there is enough log. */
@@ -351,7 +353,7 @@ final class GoldenWriter {
     }
 
     private static void awaitEqual(LocalCluster cluster, int... ids) {
-        await().atMost(PATIENCE).until(() -> {
+        await().until(() -> {
             long last = cluster.broker(ids[0]).node().status().lastIndex();
             for (int id : ids) {
                 var status = cluster.broker(id).node().status();
@@ -401,14 +403,18 @@ final class GoldenWriter {
 
     // ---- its files and what they say ----
 
-    private static void pack(Path folder, FlushMode flush, Path target) throws IOException {
+    private static Path copyOf(Path folder) throws IOException {
         Path copy = Files.createTempDirectory("golden-copy");
-        List<Path> files = filesOf(folder);
-        for (Path file : files) {
+        for (Path file : filesOf(folder)) {
             Path to = copy.resolve(folder.relativize(file).toString());
             Files.createDirectories(to.getParent());
             Files.copy(file, to);
         }
+        return copy;
+    }
+
+    private static void pack(Path folder, FlushMode flush, boolean withBackup, Path target) throws Exception {
+        Path copy = copyOf(folder);
         Map<String, List<String>> expected = new TreeMap<>();
         expected.put("acked", Files.readAllLines(folder.resolve(ACKED)));
         for (int id = 1; id <= 3; id++) {
@@ -421,10 +427,18 @@ final class GoldenWriter {
                 }
             }
         }
+        if (withBackup) {
+            GoldenBackup backup = new GoldenBackup(folder);
+            backup.write(copyOf(folder));
+            Path restored = backup.restore(Instant.ofEpochMilli(now()));
+            try (StoppedReplica replica = StoppedReplica.open(LocalCluster.dataFolder(restored, 1), storage(flush))) {
+                expected.put("rows-restored", replica.rows());
+            }
+        }
         try (OutputStream out = Files.newOutputStream(target);
                 ZipOutputStream zip = new ZipOutputStream(out)) {
             zip.setLevel(9);
-            for (Path file : files) {
+            for (Path file : filesOf(folder)) {
                 zip.putNextEntry(new ZipEntry(folder.relativize(file).toString()));
                 Files.copy(file, zip);
             }
@@ -447,11 +461,13 @@ final class GoldenWriter {
         return Files.readAllLines(folder.resolve(EXPECTED).resolve(name + ".txt"), UTF_8);
     }
 
-    /** Of the replicas; without the library, locks, and what RocksDB tells people. */
+    /** Returns the files of the replicas and the backup, without RocksDB's library, locks and logs. */
     private static List<Path> filesOf(Path folder) throws IOException {
         try (Stream<Path> files = Files.walk(folder)) {
             return files.filter(Files::isRegularFile)
-                    .filter(file -> folder.relativize(file).toString().matches("broker-\\d/(?!native).*"))
+                    .filter(file -> folder.relativize(file)
+                            .toString()
+                            .matches("broker-\\d/(?!native).*|backup.*|cluster.secret"))
                     .filter(file -> !String.valueOf(file.getFileName()).matches("LOCK|LOG.*"))
                     .sorted()
                     .toList();

@@ -1,0 +1,117 @@
+package io.argosy.broker;
+
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.archive.ArchiveKeys;
+import io.argosy.broker.leader.backup.BackupConfig;
+import io.argosy.broker.restore.RestoreConfig;
+import io.argosy.broker.restore.RestoringReplica;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.ChangeBackupRequest;
+import io.argosy.proto.v1.PassedOnBy;
+import io.argosy.proto.v1.RestoreState;
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftConfig.FlushMode;
+import io.argosy.raft.node.FatalErrorHandler;
+import io.argosy.server.config.HostPort;
+import io.argosy.server.process.ComponentLifecycle;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.apache.rocketmq.client.apis.producer.Producer;
+
+/** Writes and restores the encrypted backup of a golden directory. Its key is stored beside it. */
+final class GoldenBackup {
+
+    /** The number of the order that follows the checkpoint, so that a restore must also replay the log. */
+    static final int ORDER_AFTER_CHECKPOINT = 500;
+
+    private static final RaftConfig.StorageConfig STORAGE = GoldenWriter.storage(FlushMode.FSYNC);
+
+    private final Path folder;
+    private final BackupConfig config;
+
+    GoldenBackup(Path folder) {
+        this.folder = folder;
+        this.config = new BackupConfig(
+                Optional.of("file:" + folder.resolve("backup").toAbsolutePath()),
+                Optional.of(folder.resolve("backup.key")),
+                Duration.ofMillis(100),
+                BackupConfig.DEFAULT.checkpointInterval(),
+                0,
+                BackupConfig.S3.DEFAULT);
+    }
+
+    /** Starts a copy of the golden replicas, and backs it up. */
+    void write(Path copy) throws Exception {
+        Files.createDirectories(folder.resolve("backup"));
+        Files.writeString(config.keyFile().orElseThrow(), ArchiveKeys.generate(new SecureRandom()));
+        try (LocalCluster cluster = LocalCluster.reopen(
+                        copy, 3, STORAGE, GoldenWriter.disk(), Instant.ofEpochMilli(GoldenWriter.now()));
+                ComponentLifecycle running = new ComponentLifecycle()) {
+            List<Broker> brokers = new ArrayList<>();
+            for (int id = 1; id <= 3; id++) {
+                cluster.stopBroker(id);
+                brokers.add(running.add(
+                        "broker", Broker.start(cluster.config(id).withBackup(config), FatalErrorHandler.HALT)));
+            }
+            Broker leader = brokers.get(1); // Replica 2 has the highest priority.
+            await().until(() -> leader.node().status().leading());
+            // The state names a timeline that no store has; see GoldenLevel15Features.
+            var reset = ChangeBackupRequest.newBuilder()
+                    .setAction(ChangeBackupRequest.Action.RESET)
+                    .build();
+            var admin = cluster.admin(2);
+            long beforeReset = leader.node().status().commitIndex();
+            await().until(
+                            () -> admin.changeBackup(reset).getStatus(),
+                            status -> status.getCode() == AdminCode.ADMIN_CODE_OK);
+            await().until(() -> leader.backupState().progress().checkpointIndex() > beforeReset);
+
+            OfficialOrders orders = new OfficialOrders(cluster.endpoints(), GoldenFeatures.USER, GoldenFeatures.SECRET);
+            try (Producer producer = orders.producer()) {
+                producer.send(orders.message(ORDER_AFTER_CHECKPOINT));
+                long end = leader.node().readIndex().get();
+                // If the log ended with a progress report, its upload would wait for the next heartbeat.
+                producer.send(orders.message(ORDER_AFTER_CHECKPOINT + 1));
+                await().until(() -> leader.backupState().progress().archivedIndex() >= end);
+            }
+        }
+    }
+
+    /**
+     * Restores the whole backup to a broker group of one replica, and leaves the backup unchanged.
+     *
+     * @return the directory of the stopped cluster
+     */
+    Path restore(Instant now) throws Exception {
+        Path restored = Files.createDirectories(folder.resolve("restored"));
+        BrokerConfig broker = BrokerConfig.local(
+                        1,
+                        new TreeMap<>(Map.of(1, LocalCluster.freeAddresses())),
+                        new HostPort("127.0.0.1", 0),
+                        LocalCluster.dataFolder(restored, 1),
+                        folder.resolve("cluster.secret"),
+                        List.of())
+                .withRaft(new BrokerConfig.Raft(
+                        RaftConfig.ElectionTiming.relaxed(1), RaftConfig.ReplicationLimits.DEFAULT, STORAGE))
+                .withBackup(config);
+        var newest = new RestoreConfig(config.url().orElseThrow(), Optional.empty(), Optional.empty());
+        try (ReplicaRestore restore =
+                ReplicaRestore.start(broker, newest, GoldenWriter.disk(), InstantSource.fixed(now))) {
+            RestoringReplica replica = restore.replica();
+            await().until(replica::info, info -> info.getState() == RestoreState.RESTORE_STATE_FOLLOWING);
+            var unused = replica.promote(false, PassedOnBy.getDefaultInstance());
+            replica.done().get();
+        }
+        return restored;
+    }
+}
