@@ -13,7 +13,10 @@ enum Release {
     LEVEL_7("release-7"),
 
     /** The last release whose push leases always last three hours. */
-    LEVEL_10("release-10");
+    LEVEL_10("release-10"),
+
+    /** With continuous backup, and topic reserves. */
+    LEVEL_16("release-16");
 
     private final String folder;
 

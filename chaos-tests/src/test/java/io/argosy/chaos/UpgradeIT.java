@@ -8,6 +8,9 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.client.ArgosyClient;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.Message;
+import io.argosy.proto.v2.Code;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.auth.PeerProver;
 import io.argosy.wire.testing.LongRun;
@@ -25,16 +28,12 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
-import org.apache.rocketmq.client.apis.ClientConfiguration;
-import org.apache.rocketmq.client.apis.ClientConfigurationBuilder;
 import org.apache.rocketmq.client.apis.ClientException;
-import org.apache.rocketmq.client.apis.ClientServiceProvider;
-import org.apache.rocketmq.client.apis.StaticSessionCredentialsProvider;
 import org.apache.rocketmq.client.apis.consumer.ConsumeResult;
-import org.apache.rocketmq.client.apis.consumer.FilterExpression;
 import org.apache.rocketmq.client.apis.consumer.PushConsumer;
 import org.apache.rocketmq.client.apis.producer.Producer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -43,14 +42,9 @@ import org.junit.jupiter.api.Test;
  */
 class UpgradeIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final String TOPIC = "orders";
-
-    /**
-     * Clients as they come in the long run; else their calls outlast a pause of a process on a busy machine. Either way
-     * a send has three attempts, and servers hold each for 2.5 s at most while no replica leads.
-     */
-    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(LongRun.ENABLED ? 3 : 15);
+    private static final String FORBIDDEN_TOPIC = "payroll";
+    private static final String USER = "shop";
 
     /** Starts brokers of the earlier release. */
     @SuppressWarnings("NullAway.Init") // Each test begins with it.
@@ -59,6 +53,11 @@ class UpgradeIT {
     /** Starts those of today. */
     @SuppressWarnings("NullAway.Init") // The same.
     private TestCluster now;
+
+    @BeforeAll
+    static void requireLinux() {
+        TestCluster.assumeSupported();
+    }
 
     @AfterEach
     void stop() {
@@ -69,13 +68,6 @@ class UpgradeIT {
         before =
                 TestCluster.start(name, Map.of("CHAOS_RELEASE", release.unpack().toString()));
         now = before.with(Map.of());
-    }
-
-    private ClientConfigurationBuilder client(boolean tls) {
-        return ClientConfiguration.newBuilder()
-                .setEndpoints(before.endpoints())
-                .enableSsl(tls)
-                .setRequestTimeout(REQUEST_TIMEOUT);
     }
 
     /** An application with official clients: sends one message after the other, and reads what comes. */
@@ -89,22 +81,12 @@ class UpgradeIT {
         private final Thread thread = new Thread(this::work, "shop");
         private volatile boolean open = true;
 
-        Shop(ClientConfigurationBuilder client) throws ClientException {
-            ClientServiceProvider provider = ClientServiceProvider.loadService();
-            ClientConfiguration configuration = client.build();
-            producer = provider.newProducerBuilder()
-                    .setClientConfiguration(configuration)
-                    .setTopics(TOPIC)
-                    .build();
-            consumer = provider.newPushConsumerBuilder()
-                    .setClientConfiguration(configuration)
-                    .setConsumerGroup("billing")
-                    .setSubscriptionExpressions(Map.of(TOPIC, FilterExpression.SUB_ALL))
-                    .setMessageListener(message -> {
-                        received.add(UTF_8.decode(message.getBody()).toString());
-                        return ConsumeResult.SUCCESS;
-                    })
-                    .build();
+        Shop(RocketMqClientFactory clients) throws ClientException {
+            producer = clients.producer(TOPIC);
+            consumer = clients.pushConsumer("billing", TOPIC, message -> {
+                received.add(UTF_8.decode(message.getBody()).toString());
+                return ConsumeResult.SUCCESS;
+            });
             thread.start();
         }
 
@@ -117,21 +99,22 @@ class UpgradeIT {
                 } catch (ClientException | RuntimeException e) {
                     failures.add(e);
                 }
-                LockSupport.parkNanos(Duration.ofMillis(10).toNanos());
+                LockSupport.parkNanos(
+                        Duration.ofMillis(LongRun.ENABLED ? 10 : 50).toNanos());
             }
         }
 
         void worksOn() {
             int until = sent.size() + 30;
-            await().atMost(PATIENCE).until(() -> sent.size() >= until || !failures.isEmpty());
+            await().until(() -> sent.size() >= until || !failures.isEmpty());
             assertThat(failures).isEmpty();
         }
 
         void finish() {
             open = false;
-            await().atMost(PATIENCE).until(() -> !thread.isAlive());
+            await().until(() -> !thread.isAlive());
             assertThat(failures).isEmpty();
-            await().atMost(PATIENCE).until(() -> received.containsAll(sent));
+            await().until(() -> received.containsAll(sent));
         }
 
         @Override
@@ -142,23 +125,23 @@ class UpgradeIT {
         }
     }
 
-    /** Followers first, as the manual says. */
-    private void update(Shop shop) {
+    /** Upgrades the followers first, as the manual says, and runs the check after each step. */
+    private void update(Runnable check) {
         int leader = now.awaitLeader();
         for (int replica = 1; replica <= 3; replica++) {
             if (replica != leader) {
-                update(shop, replica);
+                update(replica, check);
             }
         }
-        await().atMost(PATIENCE)
-                .until(() -> now.argosyResult("raft", "transfer").exitCode() == 0);
-        update(shop, leader);
+        await().until(() -> now.argosyResult("raft", "transfer").exitCode() == 0);
+        check.run();
+        update(leader, check);
     }
 
-    private void update(Shop shop, int replica) {
+    private void update(int replica, Runnable check) {
         now.restart(replica);
-        await().atMost(PATIENCE).until(() -> now.ready(replica));
-        shop.worksOn();
+        await().until(() -> now.ready(replica));
+        check.run();
     }
 
     private Path secretFile() {
@@ -170,22 +153,18 @@ class UpgradeIT {
         String next = "7".repeat(64);
 
         Files.writeString(secretFile(), old + "\n---\n" + next + "\n");
-        await().atMost(PATIENCE)
-                .until(() -> now.argosyResult("cluster", "rekey", "--end").exitCode() == 0);
+        await().until(() -> now.argosyResult("cluster", "rekey", "--end").exitCode() == 0);
         shop.worksOn();
 
         Files.writeString(secretFile(), next);
         for (int port : peerPorts()) {
-            await().atMost(PATIENCE)
-                    .untilAsserted(() -> assertThatThrownBy(() -> prove(old, port))
-                            .hasStackTraceContaining("the cluster secrets of the two sides differ"));
+            await().untilAsserted(() -> assertThatThrownBy(() -> prove(old, port))
+                    .hasStackTraceContaining("the cluster secrets of the two sides differ"));
             prove(next, port);
         }
         shop.worksOn();
-        await().atMost(PATIENCE)
-                .untilAsserted(
-                        () -> assertThat(now.argosyResult("cluster", "status").exitCode())
-                                .isZero());
+        await().untilAsserted(() ->
+                assertThat(now.argosyResult("cluster", "status").exitCode()).isZero());
     }
 
     /** Of replicas and the name server: those that ask for the secret. */
@@ -202,8 +181,8 @@ class UpgradeIT {
     }
 
     private static void prove(String secret, int port) {
-        PeerProver prover =
-                new PeerProver(ClusterSecret.of(secret.getBytes(UTF_8)), "test", new SecureRandom(), PATIENCE);
+        PeerProver prover = new PeerProver(
+                ClusterSecret.of(secret.getBytes(UTF_8)), "test", new SecureRandom(), TestCluster.REQUEST_TIMEOUT);
         ManagedChannel channel = prover.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 1 << 20);
         try {
             prover.prove(channel).join();
@@ -212,25 +191,85 @@ class UpgradeIT {
         }
     }
 
+    /** Creates the topic and a user who may use only that topic. Returns the user's secret. */
+    private String enableAccessControl() throws IOException {
+        now.argosy("topic", "create", TOPIC);
+        String secret = new ObjectMapper()
+                .readTree(now.argosy("user", "create", USER, "-o", "json"))
+                .get("secret")
+                .asText();
+        now.argosy("user", "create", "admin", "--superuser");
+        now.argosy("acl", "grant", USER, "publish", "topic:" + TOPIC);
+        now.argosy("acl", "grant", USER, "subscribe", "topic:" + TOPIC);
+        now.argosy("acl", "grant", USER, "subscribe", "group:billing");
+        now.argosy("cluster", "access", "on", "--yes");
+        return secret;
+    }
+
+    /** Starts a push consumer, which the client closes. Returns the growing set of the bodies that it has received. */
+    private static Set<String> startShipping(ArgosyClient client) {
+        Set<String> shipped = ConcurrentHashMap.newKeySet();
+        var unused = client.pushConsumer("shipping")
+                .subscribe(TOPIC)
+                .listener(message -> {
+                    shipped.add(new String(message.body(), UTF_8));
+                    return io.argosy.client.ConsumeResult.SUCCESS;
+                })
+                .build();
+        return shipped;
+    }
+
+    private static void assertSendIsDenied(ArgosyClient client) {
+        try (var producer = client.producer().build()) {
+            assertThatThrownBy(() -> producer.send(Message.of(FORBIDDEN_TOPIC, "a raise".getBytes(UTF_8))))
+                    .isInstanceOfSatisfying(
+                            ArgosyException.class,
+                            denied -> assertThat(denied.code())
+                                    .as(denied.toString())
+                                    .isEqualTo(Code.FORBIDDEN_VALUE));
+        }
+    }
+
+    @Test
+    void onlyForbiddenRequestsFailDuringARollingUpgradeFromLevel16AndAChangeOfTheSecret() throws Exception {
+        start(Release.LEVEL_16, "upgrade-16");
+        raiseFeatureLevelTo(16);
+        now.argosy("topic", "create", FORBIDDEN_TOPIC);
+        String secret = enableAccessControl();
+        now.argosy("acl", "grant", USER, "subscribe", "group:shipping");
+        // With this permission the user gets the topic's route, so a broker has to deny the send.
+        now.argosy("acl", "grant", USER, "subscribe", "topic:" + FORBIDDEN_TOPIC);
+
+        try (Shop shop = new Shop(TestCluster.officialClient(now.endpoints(), true, USER, secret));
+                ArgosyClient client = TestCluster.client(now.endpoints())
+                        .accessKey(USER, secret)
+                        .tlsToAnybody()
+                        .build()) {
+            Set<String> shipped = startShipping(client);
+            Runnable check = () -> {
+                shop.worksOn();
+                assertSendIsDenied(client);
+            };
+            check.run();
+            await().until(() -> !shipped.isEmpty());
+            update(check);
+            raiseFeatureLevelTo(Feature.LEVEL_SUPPORTED);
+            changeSecret(shop);
+            assertSendIsDenied(client);
+            shop.finish();
+            await().until(() -> shipped.containsAll(shop.sent));
+        }
+    }
+
     @Test
     @LongRun
     void noCallFailsWhileServersAreUpdatedAndGetAnotherSecret() throws Exception {
         start(Release.LEVEL_7, "upgrade");
-        now.argosy("topic", "create", TOPIC);
-        String secret = new ObjectMapper()
-                .readTree(now.argosy("user", "create", "shop", "-o", "json"))
-                .get("secret")
-                .asText();
-        now.argosy("user", "create", "admin", "--superuser");
-        now.argosy("acl", "grant", "shop", "publish", "topic:" + TOPIC);
-        now.argosy("acl", "grant", "shop", "subscribe", "topic:" + TOPIC);
-        now.argosy("acl", "grant", "shop", "subscribe", "group:billing");
-        now.argosy("cluster", "access", "on", "--yes");
+        String secret = enableAccessControl();
 
-        StaticSessionCredentialsProvider user = new StaticSessionCredentialsProvider("shop", secret);
-        try (Shop shop = new Shop(client(true).setCredentialProvider(user))) {
+        try (Shop shop = new Shop(TestCluster.officialClient(now.endpoints(), true, USER, secret))) {
             shop.worksOn();
-            update(shop);
+            update(shop::worksOn);
             changeSecret(shop);
             shop.finish();
         }
@@ -238,38 +277,28 @@ class UpgradeIT {
 
     /** Today's client also runs here: it meets leaders and relays that do not know its newer requests. */
     @Test
+    @LongRun
     void noCallFailsDuringARollingUpgradeFromLevel10AndAChangeOfTheSecret() throws Exception {
         start(Release.LEVEL_10, "upgrade-10");
         raiseFeatureLevelTo(10);
         now.argosy("topic", "create", TOPIC);
-        Set<String> shipped = ConcurrentHashMap.newKeySet();
 
-        try (Shop shop = new Shop(client(false));
-                ArgosyClient client = ArgosyClient.builder()
-                        .endpoints(now.endpoints())
-                        .requestTimeout(REQUEST_TIMEOUT)
-                        .build()) {
-            // The client closes its consumer.
-            var unused = client.pushConsumer("shipping")
-                    .subscribe(TOPIC)
-                    .listener(message -> {
-                        shipped.add(new String(message.body(), UTF_8));
-                        return io.argosy.client.ConsumeResult.SUCCESS;
-                    })
-                    .build();
+        try (Shop shop = new Shop(TestCluster.officialClient(now.endpoints(), false));
+                ArgosyClient client = TestCluster.client(now.endpoints()).build()) {
+            Set<String> shipped = startShipping(client);
             shop.worksOn();
-            await().atMost(PATIENCE).until(() -> !shipped.isEmpty());
-            update(shop);
+            await().until(() -> !shipped.isEmpty());
+            update(shop::worksOn);
             raiseFeatureLevelTo(Feature.LEVEL_SUPPORTED);
             shop.worksOn();
             changeSecret(shop);
             shop.finish();
-            await().atMost(PATIENCE).until(() -> shipped.containsAll(shop.sent));
+            await().until(() -> shipped.containsAll(shop.sent));
         }
     }
 
     private void raiseFeatureLevelTo(int level) {
-        await().atMost(PATIENCE).until(() -> {
+        await().until(() -> {
             var raised = now.argosyResult("raft", "features", "--raise");
             var shown = now.argosyResult("raft", "features", "-o", "json");
             return raised.exitCode() == 0
@@ -282,9 +311,9 @@ class UpgradeIT {
     @LongRun
     void nothingChangesForClientsWithoutUsersAndTls() throws Exception {
         start(Release.LEVEL_7, "upgrade-open");
-        try (Shop shop = new Shop(client(false))) {
+        try (Shop shop = new Shop(TestCluster.officialClient(now.endpoints(), false))) {
             shop.worksOn();
-            update(shop);
+            update(shop::worksOn);
             changeSecret(shop);
             shop.finish();
         }
