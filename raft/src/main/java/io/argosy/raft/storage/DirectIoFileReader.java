@@ -13,7 +13,7 @@ import java.util.Optional;
 /**
  * Reads uncached parts of a file with direct I/O. Otherwise the kernel would read ahead by megabytes for a sequential
  * reader, which delays log fsyncs and evicts other pages
- * ({@code docs/adr/0008-old-messages-are-read-past-the-page-cache.md}).
+ * ({@code docs/adr/0008-old-reads-bypass-the-page-cache.md}).
  *
  * <p>The choice between direct I/O and the page cache is made for each 16 MiB region of the file. A region that is
  * already cached is read from the page cache. If an uncached region is read more than once, it has several readers, so

@@ -11,7 +11,7 @@ import java.util.List;
 /**
  * A pool of trimmed segment files that are reused for new segments. An fsync of previously written blocks is faster,
  * because it updates neither the file size nor the block map (D13). A file's old records cannot pass for new ones,
- * because checksums are seeded with a random ID per segment ({@code docs/adr/0007-segments-take-over-old-files.md}).
+ * because checksums are seeded with a random ID per segment ({@code docs/adr/0007-segments-reuse-trimmed-files.md}).
  *
  * <p>Surplus files are shrunk gradually, because a file system mounted with {@code discard} stalls all writes while it
  * frees blocks (0.4 s for 1 GiB). A background thread does the shrinking, so the methods are synchronized.

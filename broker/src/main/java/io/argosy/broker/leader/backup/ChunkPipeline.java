@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * {@link #UPLOADS_MAX} chunks are in memory; later entries wait in the log.
  *
  * <p>While the backup is current, an upload pauses after each short step, so that it does not delay sends. A backlog is
- * uploaded at full speed (docs/adr/0058).
+ * uploaded at full speed (docs/adr/0054).
  */
 final class ChunkPipeline {
 

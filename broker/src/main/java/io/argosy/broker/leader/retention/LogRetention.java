@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>While backup is on, a trim stops at the last entry that is known to be in the backup. Only a trim by size at the
  * hard threshold goes further, so that sends never wait for the backup. Applying that trim records a gap. The backup
- * postpones only the deletion: messages are copied and topics are rejected as if the trim took place (docs/adr/0061).
+ * postpones only the deletion: messages are copied and topics are rejected as if the trim took place (docs/adr/0054).
  */
 public final class LogRetention {
 
