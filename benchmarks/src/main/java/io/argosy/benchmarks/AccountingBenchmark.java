@@ -14,7 +14,7 @@ import java.util.function.ToDoubleFunction;
  *
  * <p>The result is the change in the ratio of subject to control, which cancels a constant difference between the two
  * processes. The ratio before the change also shows how much two equal brokers differ on the machine.
- * docs/reference/benchmarks.md describes the method.
+ * benchmarks/README.md describes the method.
  *
  * @param queues the number of queues to which the producer sends in turn
  * @param rounds the number of rounds before the level is raised, and again afterwards

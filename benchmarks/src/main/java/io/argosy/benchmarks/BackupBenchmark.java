@@ -19,7 +19,7 @@ import org.HdrHistogram.Histogram;
 /**
  * Measures the cost of the continuous backup, the speed of replaying a backup, and the time to promote a standby
  * cluster to primary. Each of these benchmarks starts its own cluster, and prints the result of every round and a
- * summary. docs/reference/benchmarks.md describes the method.
+ * summary. benchmarks/README.md describes the method.
  */
 final class BackupBenchmark {
 

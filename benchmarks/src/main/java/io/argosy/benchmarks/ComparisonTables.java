@@ -50,7 +50,20 @@ final class ComparisonTables {
                                 + " divided by the other median.\n",
                         "每项结果是各轮的中位数，括号内是各轮的范围。比值是 Argosy 的中位数除以对比对象的中位数。\n"));
         results.machine().ifPresent(machine -> text.append(machine(machine)));
-        return text.toString();
+        return text.append('\n').append(conditions()).toString();
+    }
+
+    /** Describes the settings of {@link BrokerComparisonRunner} that differ between the systems. */
+    private String conditions() {
+        return language.pick("""
+                - Each system runs three replicas. Argosy uses fsync and TLS between replicas; Kafka and RocketMQ use neither.
+                - Batched sends use a linger of 5 ms for Argosy, and 20 ms with 256 KiB batches for Kafka. The latency rows use the defaults, 1 ms and 5 ms.
+                - The Argosy Java client was measured unshaded. The shaded `argosy-client` that applications use lacks epoll and BoringSSL, so its results can differ.
+                """, """
+                - 每个系统都运行三个副本。Argosy 使用 fsync，副本之间使用 TLS；Kafka 和 RocketMQ 两者都不使用。
+                - 批量发送时，Argosy 的 linger 为 5 ms；Kafka 为 20 ms，批次大小为 256 KiB。测量延迟时使用各自的默认值 1 ms 和 5 ms。
+                - 测量使用未经 shade 的 Argosy Java 客户端。应用使用的 `argosy-client` 经过 shade，不含 epoll 和 BoringSSL，结果可能不同。
+                """);
     }
 
     /** Returns the summary table, followed by one table per workload with the results of each measurement round. */

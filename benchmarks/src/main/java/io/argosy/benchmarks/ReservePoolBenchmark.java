@@ -13,7 +13,7 @@ import org.HdrHistogram.Histogram;
 
 /**
  * Measures the send latency and the broker's memory while a flood pushes the backlog of a quiet topic out of the log
- * and into the reserve pool. docs/reference/benchmarks.md describes the method.
+ * and into the reserve pool. benchmarks/README.md describes the method.
  *
  * @param scale the factor by which data sizes are multiplied
  */
