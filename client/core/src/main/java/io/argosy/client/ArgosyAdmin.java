@@ -19,7 +19,10 @@ import java.util.Set;
  * <p>Each method blocks and sends requests to all broker groups. If a broker group does not respond in time, the method
  * fails and names it. The method fails immediately if the name servers know that the broker group is down. Methods that
  * create or alter a resource succeed without such a broker group, which copies the settings when it returns. This does
- * not apply to changes of a topic's queues or type, or to the creation of a FIFO topic.
+ * not apply to changes of a topic's queues or type, or to the creation of a FIFO topic. A topic that only the
+ * unavailable broker group hosts appears not to exist, so {@link #createTopic(String)} creates it a second time.
+ *
+ * <p>Missing credentials cause {@link ArgosyException.Refused} with code 40100, and a missing permission code 40300.
  *
  * <p>Requests are retried during a leader change. It is safe to call a method again after an {@link ArgosyException}.
  */
@@ -154,8 +157,8 @@ public final class ArgosyAdmin {
     public record Sought(long again, long skipped) {}
 
     /**
-     * Resets a consumer group's offsets to the oldest retained message. Consumers can stay connected; their in-flight
-     * messages are redelivered.
+     * Resets a consumer group's offsets to the oldest retained message. Push and simple consumers can stay connected;
+     * their in-flight messages are redelivered. Pull consumers must be stopped first.
      *
      * @throws ArgosyException.Refused with code 40402 if the topic does not exist, or 40403 if the consumer group
      *     does not exist

@@ -113,7 +113,10 @@ public final class ArgosyClient implements AutoCloseable {
                 .toList();
     }
 
-    /** Returns the cluster's replicas and leaders, as known to the first server that responds. */
+    /**
+     * Returns the cluster's replicas and leaders, as known to the first server that responds. The timeout is the
+     * request timeout times the number of endpoints.
+     */
     public ClusterDescription describeCluster() {
         return describeCluster(
                 settings.requestTimeout().multipliedBy(settings.accessPoints().size()));

@@ -12,7 +12,8 @@ import java.util.concurrent.ExecutionException;
  *   <li>{@link Refused} and {@link Closed}: a retry fails again until the cause is fixed.
  * </ul>
  *
- * <p>This class itself is thrown when a waiting thread is interrupted. The operation may then still complete.
+ * <p>This class itself is thrown when a waiting thread is interrupted. The interrupt flag stays set, and the operation
+ * may still complete.
  */
 public class ArgosyException extends RuntimeException {
 

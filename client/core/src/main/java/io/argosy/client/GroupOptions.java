@@ -74,7 +74,7 @@ public final class GroupOptions {
     /**
      * Sets how long the broker remembers the filter of a disconnected consumer. During this time, the broker keeps
      * messages that match no other member's filter, in case the consumer returns. This matters only if the members of a
-     * consumer group use different filters. Zero restores the default of one day.
+     * consumer group use different filters. The maximum is 7 days. Zero restores the default of one day.
      */
     public GroupOptions keepFilters(Duration time) {
         return new GroupOptions(request.toBuilder()

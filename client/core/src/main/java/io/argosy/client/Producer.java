@@ -49,7 +49,12 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Messages for one queue, or of one message group, are stored in the order in which this producer accepted them,
  * even across failures. A message whose send failed may be missing from that sequence. Messages without a queue index,
- * partition key or message group are distributed over the topic's queues.
+ * partition key or message group are distributed over the topic's queues. The first few messages with a message group
+ * are sent individually, and later ones in batches.
+ *
+ * <p>After {@code TOPIC_NOT_FOUND}, the producer refreshes the topic's route and retries for about 3 s, unless the
+ * lookup confirms that the topic does not exist. If a retry on the new route could duplicate or reorder messages, the
+ * send fails instead, and the next send uses the new route.
  */
 public final class Producer implements AutoCloseable {
 
@@ -489,7 +494,7 @@ public final class Producer implements AutoCloseable {
          * the limit is sent alone.
          *
          * @param bytesMax the maximum size in bytes, up to 3 MiB; the default is 1 MiB
-         * @param countMax the maximum number of messages; the default is 32,768
+         * @param countMax the maximum number of messages, up to 65,535; the default is 32,768
          */
         public Builder batch(int bytesMax, int countMax) {
             batchBytesMax = ArgumentChecks.within(bytesMax, 1, 3 << 20, "batchBytesMax");

@@ -137,7 +137,11 @@ public final class PullConsumer implements AutoCloseable {
         whole.add(topic, queues);
     }
 
-    /** Assigns a queue to this consumer and starts reading at the given offset. */
+    /**
+     * Assigns a queue to this consumer and starts reading at the given offset.
+     *
+     * @throws IllegalStateException if this consumer has subscribed to the queue's topic
+     */
     public void assign(QueueRef queue, long offset) {
         shared.requireUnsubscribed(queue.topic());
         requireKnown(queue);
@@ -325,7 +329,7 @@ public final class PullConsumer implements AutoCloseable {
     public enum Sharing {
         /** Balances the queues, and moves as few as possible when a consumer joins or leaves. */
         STICKY(ShareStrategy.SHARE_STICKY),
-        /** Assigns round-robin: the first queue to the first consumer, the second to the second, and so on. */
+        /** Assigns the queues round-robin, in order of consumer ID. */
         EVEN(ShareStrategy.SHARE_EVEN),
         /** Assigns a contiguous range of queues to each consumer. */
         RANGE(ShareStrategy.SHARE_RANGE);
@@ -360,8 +364,8 @@ public final class PullConsumer implements AutoCloseable {
         }
 
         /**
-         * Sets the maximum number of messages that one {@link PullConsumer#poll} returns. The default is 256. With a
-         * filter, a poll may return up to twice as many.
+         * Sets the maximum number of messages that one {@link PullConsumer#poll} returns, from 1 to 65,536. The default
+         * is 256. With a filter, a poll may return up to twice as many.
          */
         public Builder batch(int messagesMax) {
             batchMax = ArgumentChecks.within(messagesMax, 1, 1 << 16, "batch");

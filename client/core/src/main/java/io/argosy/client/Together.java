@@ -129,6 +129,7 @@ public final class Together {
      * @throws ArgosyException if the send had no effect, or if the outcome is unknown
      *     ({@link ArgosyException.UnknownOutcome}); the code {@code INVALID_RECEIPT_HANDLE} means that this consumer no
      *     longer holds a message that was to be acknowledged
+     * @throws IllegalStateException if no message was added
      */
     public List<SendReceipt> send() {
         return ArgosyClient.await(sendAsync());

@@ -54,7 +54,7 @@ public final class TopicOptions {
     }
 
     /**
-     * Sets how long messages are kept, whether or not they were consumed: from one minute to ten years. A reduction
+     * Sets how long messages are kept, whether or not they were consumed: from one minute to 3,660 days. A reduction
      * takes effect after one hour.
      */
     public TopicOptions retention(Duration time) {
@@ -68,7 +68,10 @@ public final class TopicOptions {
         return new TopicOptions(request.toBuilder().setType(TopicType.valueOf("TOPIC_TYPE_" + type.name())));
     }
 
-    /** Sets the permission of an existing topic. A new topic is always readable and writable. */
+    /**
+     * Sets the permission of an existing topic. A new topic is always readable and writable, so {@code createTopic}
+     * rejects this option with an {@link IllegalArgumentException}.
+     */
     public TopicOptions permission(Permission permission) {
         return new TopicOptions(
                 request.toBuilder().setPermission(TopicPermission.valueOf("TOPIC_PERMISSION_" + permission.name())));

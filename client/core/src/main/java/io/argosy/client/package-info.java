@@ -34,6 +34,7 @@
  * a send callback throws {@link java.lang.IllegalStateException}. Each push consumer has its own listener threads.
  *
  * <p>Failures are reported as {@link io.argosy.client.ArgosyException}, whose subclass tells whether a retry is safe.
+ * A builder option that is out of range throws {@link java.lang.IllegalArgumentException}.
  */
 @NullMarked
 package io.argosy.client;
