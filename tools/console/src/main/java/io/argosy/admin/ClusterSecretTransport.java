@@ -16,34 +16,64 @@ import java.net.InetSocketAddress;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /** Connects to the admin ports of replicas, and authenticates with the cluster secret. */
 public final class ClusterSecretTransport implements AdminTransport {
 
     private static final int ANSWER_BYTES_MAX = 64 << 20;
 
+    /** A prover with a self-signed certificate, and the arguments that it was created with. */
+    private record SelfSigned(ClusterSecret secret, Duration timeout, PeerProver prover) {
+
+        boolean matches(ClusterSecret otherSecret, Duration otherTimeout) {
+            return timeout.equals(otherTimeout) && Arrays.deepEquals(fingerprints(secret), fingerprints(otherSecret));
+        }
+
+        private static Object[] fingerprints(ClusterSecret secret) {
+            return secret.derive("comparing secrets").toArray();
+        }
+    }
+
+    /** Reused because the console creates a transport for each query, and a new key pair costs more than most queries. */
+    private static volatile @Nullable SelfSigned latest;
+
     private final PeerProver prover;
     private final Duration timeout;
 
     /**
-     * Creates the transport.
+     * Creates the transport. Create another one after the secret has changed.
      *
      * @param files the client certificate and CA, for servers that require a certificate
      */
     public ClusterSecretTransport(ClusterSecret secret, Optional<PeerFiles> files, Duration timeout) {
+        this.prover = files.isEmpty() ? selfSignedProver(secret, timeout) : newProver(secret, files, timeout);
+        this.timeout = timeout;
+    }
+
+    private static PeerProver selfSignedProver(ClusterSecret secret, Duration timeout) {
+        SelfSigned known = latest;
+        if (known == null || !known.matches(secret, timeout)) {
+            known = new SelfSigned(secret, timeout, newProver(secret, Optional.empty(), timeout));
+            latest = known;
+        }
+        return known.prover();
+    }
+
+    private static PeerProver newProver(ClusterSecret secret, Optional<PeerFiles> files, Duration timeout) {
         SecureRandom random = new SecureRandom();
         try {
-            this.prover = new PeerProver(
+            return new PeerProver(
                     PeerCredentials.of(secret, files, TlsUse.PREFERRED, random), "admin", random, timeout);
         } catch (IOException | GeneralSecurityException e) {
             throw CommandFailure.usage(
                     "cannot load the files given with --tls-certificate, --tls-key and --tls-ca: " + e.getMessage());
         }
-        this.timeout = timeout;
     }
 
     @Override
