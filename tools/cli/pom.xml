@@ -12,7 +12,7 @@
   <description>argosy, the one command</description>
 
   <properties>
-    <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Drocketmq.log.level=WARN -Drocketmq.log.root=${project.build.directory}/official-client</argLine>
+    <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -Drocketmq.log.level=WARN -Drocketmq.log.root=${project.build.directory}/official-client</argLine>
     <argosy.skip>${argosy.skip.embedded}</argosy.skip>
   </properties>
 

@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.cli.LoneNamesrv;
+import io.argosy.cli.TestClusters;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.auth.PeerCredentials;
 import io.argosy.wire.grpc.PeerEndpoints;
+import io.argosy.wire.testing.Host;
 import io.argosy.wire.tls.CertificateAuthority;
 import io.argosy.wire.tls.PeerFiles;
 import io.argosy.wire.tls.PemCodec;
@@ -49,9 +51,32 @@ final class ClusterSecretTransportTest {
                 .isFalse();
     }
 
+    @Test
+    void eachTransportAuthenticatesWithItsOwnSecret() throws IOException {
+        Path right = LoneNamesrv.secret(folder);
+        Path wrong = Files.writeString(folder.resolve("wrong.secret"), "f".repeat(64));
+        NettyServerBuilder builder = PeerEndpoints.listener(new InetSocketAddress("127.0.0.1", 0), 1 << 20);
+        new PeerAuthenticator(ClusterSecret.load(right), new SecureRandom(), System::nanoTime).guard(builder);
+        Server server = builder.build().start();
+        try {
+            connect(server, right);
+            assertThatThrownBy(() -> connect(server, wrong)).hasMessageContaining("does not accept the cluster secret");
+            connect(server, right);
+        } finally {
+            server.shutdownNow();
+        }
+    }
+
+    private static void connect(Server server, Path secretFile) throws IOException {
+        new ClusterSecretTransport(ClusterSecret.load(secretFile), Optional.empty(), TestClusters.TIMEOUT)
+                .connect("127.0.0.1:" + server.getPort())
+                .shutdownNow();
+    }
+
     /** The secret is right, and the operator must not look there. */
     @Test
     void certificateThatDoesNotNameTheServerIsToldFromAWrongSecret() throws Exception {
+        Host.assumeLinux("the loopback address 127.0.0.2");
         SecureRandom random = new SecureRandom();
         Duration day = Duration.ofDays(1);
         ClusterSecret secret = ClusterSecret.load(LoneNamesrv.secret(folder));
@@ -67,7 +92,7 @@ final class ClusterSecretTransportTest {
                 .guard(builder);
         Server server = builder.build().start();
         try {
-            assertThatThrownBy(() -> new ClusterSecretTransport(secret, files, Duration.ofSeconds(20))
+            assertThatThrownBy(() -> new ClusterSecretTransport(secret, files, TestClusters.TIMEOUT)
                             .connect("127.0.0.2:" + server.getPort()))
                     .isInstanceOfSatisfying(
                             CommandFailure.class,

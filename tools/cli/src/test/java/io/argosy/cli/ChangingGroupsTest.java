@@ -33,7 +33,7 @@ final class ChangingGroupsTest extends GrowingCluster {
                 "topic describe kept",
                 "group describe patient")) {
             // It is not waited for: all of these together may take less time than each is given.
-            Run rest = run("10m", "g1", List.of(line.split(" ", -1)));
+            Run rest = run(line + " --timeout 10m");
             assertThat(rest.code()).as(rest.err()).isEqualTo(CliExitCodes.PARTIAL);
             assertThat(rest.out()).isNotEmpty();
             assertThat(rest.err()).contains("warning: broker group g2 was skipped: ");
@@ -67,9 +67,8 @@ final class ChangingGroupsTest extends GrowingCluster {
     }
 
     private void awaitInGroup(String group, String line, String field, String value) {
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(text(line + " --broker-group " + group, field))
-                        .isEqualTo(value));
+        await().untilAsserted(() ->
+                assertThat(text(line + " --broker-group " + group, field)).isEqualTo(value));
     }
 
     @Test
@@ -100,19 +99,18 @@ final class ChangingGroupsTest extends GrowingCluster {
         }
         Files.writeString(Files.createDirectory(folder.resolve("g3")).resolve("feature-hold"), "8");
         start(3);
-        await().atMost(PATIENCE)
-                .untilAsserted(() ->
-                        assertThat(run("raft features --broker-group g3").out()).contains("g3 is at feature level 8"));
+        await().untilAsserted(() ->
+                assertThat(run("raft features --broker-group g3").out()).contains("g3 is at feature level 8"));
 
         for (String kind : List.of("topic", "group")) {
-            await().atMost(PATIENCE).untilAsserted(() -> json(kind + " create taken --broker-group g3"));
+            await().untilAsserted(() -> json(kind + " create taken --broker-group g3"));
             fails(CliExitCodes.REFUSED, kind + " undelete taken --replace", "taken in g3, so nothing was restored");
             json(kind + " describe taken --broker-group g3");
             assertThat(json(kind + " list --deleted").get("items").findValuesAsText("name"))
                     .contains("taken");
         }
 
-        await().atMost(PATIENCE).untilAsserted(() -> json("raft features --raise --broker-group g3"));
+        await().untilAsserted(() -> json("raft features --raise --broker-group g3"));
         awaitAll();
         json("topic undelete taken --replace");
         assertThat(deleted("topic", "taken", "g3")).hasSize(1);
@@ -135,18 +133,18 @@ final class ChangingGroupsTest extends GrowingCluster {
 
         // Nor does a new group let strangers in until it has copied that.
         start(4);
-        await().atMost(PATIENCE)
-                .until(() -> run("topic create late --broker-group g4").code() == CliExitCodes.OK);
+        await().until(() -> run("topic create late --broker-group g4").code() == CliExitCodes.OK);
         assertThat(run("produce late -m a").err()).contains("it sends no access key");
 
         kill("g1", "g2");
         Run spread = run("g2", "topic", "spread", "there");
         assertThat(spread.err()).contains("would miss messages");
         assertThat(spread.code()).isEqualTo(CliExitCodes.NOT_REACHABLE);
-        assertThat(run("1s", "g2", List.of("user", "create", "second")).code()).isEqualTo(CliExitCodes.NOT_REACHABLE);
+        assertThat(run("g2", "user", "create", "second", "--timeout", "1s").code())
+                .isEqualTo(CliExitCodes.NOT_REACHABLE);
 
-        assertThat(run("10s", "g2", List.of("cluster", "home", "g2")).code()).isZero();
-        assertThat(run("10s", "g2", List.of("user", "create", "second")).code()).isZero();
-        assertThat(run("10s", "g2", List.of("user", "list")).out()).contains("root", "second");
+        assertThat(run("g2", "cluster", "home", "g2").code()).isZero();
+        assertThat(run("g2", "user", "create", "second").code()).isZero();
+        assertThat(run("g2", "user", "list").out()).contains("root", "second");
     }
 }

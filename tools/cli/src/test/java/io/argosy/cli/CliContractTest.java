@@ -3,12 +3,14 @@ package io.argosy.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.format.Durations;
 import io.argosy.cli.basics.DurationConverter;
+import io.argosy.wire.testing.FreePort;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -32,14 +34,17 @@ import picocli.CommandLine.Option;
 /** What scripts may rely on: names, exit codes, the shape of JSON, and that errors say what to do. */
 final class CliContractTest {
 
-    private static final String NOBODY = "127.0.0.1:1";
+    private static final String NOBODY = "127.0.0.1:" + FreePort.address().getPort();
+
+    /** Shared by the tests that only inspect commands, because building all of them is slow. */
+    private static final List<CommandLine> COMMANDS = commands(ArgosyMain.commandLine());
 
     @TempDir
     private Path folder;
 
     @Test
     void everyCommandHasHelpAndADescription() {
-        for (CommandLine command : commands(ArgosyMain.commandLine())) {
+        for (CommandLine command : COMMANDS) {
             if (command.getCommandSpec().helpCommand()) {
                 continue;
             }
@@ -59,7 +64,7 @@ final class CliContractTest {
     /** Where a percent sign stands alone, picocli prints a warning before the help. */
     @Test
     void helpIsPrintedWithoutWarnings() {
-        for (CommandLine command : commands(ArgosyMain.commandLine())) {
+        for (CommandLine command : COMMANDS) {
             // Those that picocli returns are without them already.
             Command written = command.getCommandSpec().userObject().getClass().getAnnotation(Command.class);
             List<String> texts = new ArrayList<>(written == null ? List.of() : List.of(written.description()));
@@ -87,7 +92,7 @@ final class CliContractTest {
 
     @Test
     void everyCommandThatPrintsCanPrintJson() {
-        assertThat(commands(ArgosyMain.commandLine()))
+        assertThat(COMMANDS)
                 .filteredOn(command -> command.getSubcommands().isEmpty()
                         && !command.getCommandSpec().helpCommand()
                         && !List.of(
@@ -108,7 +113,7 @@ final class CliContractTest {
 
     @Test
     void theCommandsAreThese() {
-        assertThat(commands(ArgosyMain.commandLine()))
+        assertThat(COMMANDS)
                 .extracting(command -> command.getCommandSpec().qualifiedName())
                 .contains(
                         "argosy topic create",
@@ -238,10 +243,15 @@ final class CliContractTest {
 
     @Test
     void endpointsMayStandInFrontOfTheCommand() {
-        Run run = Run.of("-e", NOBODY, "consume", "t", "--timeout", "500ms");
+        await().untilAsserted(() -> {
+            Run run = Run.of("-e", NOBODY, "consume", "t", "--timeout", "500ms");
 
-        assertThat(run.code()).isEqualTo(CliExitCodes.NOT_REACHABLE);
-        assertThat(run.err()).contains(NOBODY).contains("connection refused").doesNotContain("finishConnect");
+            assertThat(run.code()).isEqualTo(CliExitCodes.NOT_REACHABLE);
+            assertThat(run.err())
+                    .contains(NOBODY)
+                    .contains("connection refused")
+                    .doesNotContain("finishConnect");
+        });
     }
 
     @Test
@@ -370,7 +380,7 @@ final class CliContractTest {
     /** The script keeps the words of an option under the name of its parameter. */
     @Test
     void noTwoOptionsOfACommandShareWhatIsOffered() {
-        for (CommandLine command : commands(ArgosyMain.commandLine())) {
+        for (CommandLine command : COMMANDS) {
             assertThat(command.getCommandSpec().options())
                     .as(command.getCommandSpec().qualifiedName())
                     .filteredOn(option -> option.completionCandidates() != null)

@@ -42,7 +42,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
@@ -57,7 +56,6 @@ import org.junit.jupiter.api.io.TempDir;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class ClientAdminApiTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
     /** How long a call that changes a topic waits for its route. */
     private static final Duration ROUTE_PATIENCE = Duration.ofSeconds(2);
 
@@ -88,18 +86,17 @@ final class ClientAdminApiTest {
                     folder.resolve(group),
                     secret,
                     List.of(namesrv.registrationAddress()));
-            Broker broker = Broker.start(one.withGroup(group), (exitCode, cause) -> {
+            Broker broker = Broker.start(one.withGroup(group).withRaft(TestClusters.raft(1)), (exitCode, cause) -> {
                 throw new AssertionError(group + " failed", cause);
             });
             brokers.put(group, broker);
-            broker.node().bootstrap().get(30, TimeUnit.SECONDS);
+            broker.node().bootstrap().join();
         }
         TestClusters.awaitReady(brokers.values(), namesrv);
         client = as("root");
-        admin = client.admin();
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> done("user", "create", "root", "--superuser", "--secret-from", secret.toString()));
-        await().atMost(PATIENCE).ignoreExceptions().until(() -> admin.topics().isEmpty());
+        admin = client.admin().withTimeout(TestClusters.TIMEOUT);
+        await().untilAsserted(() -> done("user", "create", "root", "--superuser", "--secret-from", secret.toString()));
+        await().ignoreExceptions().until(() -> admin.topics().isEmpty());
     }
 
     @AfterAll
@@ -111,7 +108,7 @@ final class ClientAdminApiTest {
     }
 
     private static ArgosyClient.Builder anybody() {
-        return ArgosyClient.builder().endpoints(ports.namesrvAt(0).toString()).requestTimeout(Duration.ofSeconds(20));
+        return TestClusters.clientBuilder(ports.namesrvAt(0).toString());
     }
 
     private static ArgosyClient as(String user) throws Exception {
@@ -121,7 +118,6 @@ final class ClientAdminApiTest {
     private static void done(String... command) {
         List<String> all = new ArrayList<>(List.of(command));
         all.addAll(List.of("-e", ports.namesrvAt(0).toString(), "--secret-file", secret.toString()));
-        all.addAll(List.of("--timeout", "20s"));
         Run run = Run.of(all.toArray(String[]::new));
         assertThat(run.code()).as(run.out() + run.err()).isZero();
     }
@@ -138,8 +134,7 @@ final class ClientAdminApiTest {
         BOTH.forEach(group -> admin.inBrokerGroups(group).createTopic(topic, new TopicOptions().queues(1)));
         List<QueueRef> queues =
                 BOTH.stream().map(group -> new QueueRef(topic, group, 0)).toList();
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(routeNow(topic)).containsExactlyInAnyOrderElementsOf(queues));
+        await().untilAsserted(() -> assertThat(routeNow(topic)).containsExactlyInAnyOrderElementsOf(queues));
         try (Producer producer = client.producer().build()) {
             for (int i = 0; i < messages; i++) {
                 for (QueueRef queue : queues) {
@@ -167,8 +162,7 @@ final class ClientAdminApiTest {
         if (System.nanoTime() - beganNanos < ROUTE_PATIENCE.toNanos()) {
             assertThat(client.queues(topic)).hasSize(queues);
         } else {
-            await().atMost(PATIENCE)
-                    .untilAsserted(() -> assertThat(routeNow(topic)).hasSize(queues));
+            await().untilAsserted(() -> assertThat(routeNow(topic)).hasSize(queues));
         }
     }
 
@@ -353,7 +347,7 @@ final class ClientAdminApiTest {
                 .subscribe("parcels")
                 .listener(message -> ConsumeResult.FAILURE)
                 .build();
-        await().atMost(PATIENCE).until(() -> admin.deadLetters("packing", 10).size() == 4);
+        await().until(() -> admin.deadLetters("packing", 10).size() == 4);
         refused(Code.PRECONDITION_FAILED, "has connected consumers", () -> admin.deleteGroup("packing"));
         failing.close();
 
@@ -385,9 +379,7 @@ final class ClientAdminApiTest {
 
         try (ArgosyClient clerk = as("clerk");
                 ArgosyClient stranger = anybody().build()) {
-            await().atMost(PATIENCE)
-                    .ignoreExceptions()
-                    .until(() -> clerk.admin().createTopic("clerk-a"));
+            await().ignoreExceptions().until(() -> clerk.admin().createTopic("clerk-a"));
 
             assertThat(clerk.admin().topics())
                     .extracting(TopicDescription::name)
@@ -414,16 +406,14 @@ final class ClientAdminApiTest {
         ArgosyAdmin hasty = admin.withTimeout(Duration.ofMillis(500));
 
         // On a slow machine g1 may be late as well.
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThatThrownBy(() -> hasty.deleteTopic("split"))
-                        .isInstanceOf(ArgosyException.class)
-                        .hasMessageContaining("broker group g2"));
+        await().untilAsserted(() -> assertThatThrownBy(() -> hasty.deleteTopic("split"))
+                .isInstanceOf(ArgosyException.class)
+                .hasMessageContaining("broker group g2"));
 
-        await().atMost(PATIENCE)
-                .until(() -> client.describeCluster().groups().stream()
-                        .filter(group -> group.name().equals("g2"))
-                        .flatMap(group -> group.replicas().stream())
-                        .noneMatch(ClusterDescription.Replica::connected));
+        await().until(() -> client.describeCluster().groups().stream()
+                .filter(group -> group.name().equals("g2"))
+                .flatMap(group -> group.replicas().stream())
+                .noneMatch(ClusterDescription.Replica::connected));
 
         admin.alterTopic("split", new TopicOptions().retention(Duration.ofHours(2)));
         assertThat(admin.createGroup("meanwhile", new GroupOptions().attempts(3)))

@@ -1,8 +1,10 @@
 package io.argosy.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.argosy.embedded.DevCluster;
+import io.argosy.embedded.DevPorts;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which topic and consumer group names the CLI suggests, completes and lists. */
+/** Which topic and consumer group names the CLI suggests, completes and lists. The CLI omits suggestions and completions that take more than three seconds, so the tests wait for them. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class ClusterNamesTest {
 
@@ -23,7 +25,7 @@ final class ClusterNamesTest {
 
     @BeforeAll
     void start() {
-        cluster = TestClusters.start(directory);
+        cluster = TestClusters.start(directory, DevPorts::alone);
         succeed("topic create orders --queues 1");
         succeed("group create warehouse");
     }
@@ -35,19 +37,27 @@ final class ClusterNamesTest {
 
     @Test
     void aMistypedNameGetsASuggestion() {
-        assertThat(run("topic describe ordres").err()).contains("Did you mean: orders?");
-        assertThat(run("consume ordres --until-end").err()).contains("Did you mean: orders?");
-        assertThat(run("group explain warehose").err()).contains("Did you mean: warehouse?");
-        assertThat(run("group seek warehouse order --to-latest").err()).contains("Did you mean: orders?");
+        await().untilAsserted(
+                        () -> assertThat(run("topic describe ordres").err()).contains("Did you mean: orders?"));
+        await().untilAsserted(() ->
+                assertThat(run("consume ordres --until-end").err()).contains("Did you mean: orders?"));
+        await().untilAsserted(
+                        () -> assertThat(run("group explain warehose").err()).contains("Did you mean: warehouse?"));
+        await().untilAsserted(() ->
+                assertThat(run("group seek warehouse order --to-latest").err()).contains("Did you mean: orders?"));
         assertThat(run("topic describe zzzzzz").err()).contains("no topic").doesNotContain("Did you mean");
     }
 
     @Test
     void eachArgumentIsCompletedWithItsKindOfName() {
-        assertThat(completions("produce")).contains("orders").doesNotContain("warehouse");
-        assertThat(completions("group", "seek")).contains("warehouse").doesNotContain("orders");
-        assertThat(completions("group", "seek", "warehouse")).contains("orders");
-        assertThat(completions("consume", "orders", "-g")).contains("warehouse");
+        await().untilAsserted(() ->
+                assertThat(completions("produce")).contains("orders").doesNotContain("warehouse"));
+        await().untilAsserted(() ->
+                assertThat(completions("group", "seek")).contains("warehouse").doesNotContain("orders"));
+        await().untilAsserted(() ->
+                assertThat(completions("group", "seek", "warehouse")).contains("orders"));
+        await().untilAsserted(
+                        () -> assertThat(completions("consume", "orders", "-g")).contains("warehouse"));
         assertThat(completions("topic", "create")).isEmpty();
     }
 
@@ -61,7 +71,8 @@ final class ClusterNamesTest {
 
         assertThat(run("group list -o json").out()).contains("%REDRIVE%billing");
         assertThat(run("group list").out()).contains("billing").doesNotContain("%REDRIVE%");
-        assertThat(completions("group", "describe")).contains("billing").doesNotContain("%REDRIVE%billing");
+        await().untilAsserted(() ->
+                assertThat(completions("group", "describe")).contains("billing").doesNotContain("%REDRIVE%billing"));
     }
 
     private void succeed(String line) {

@@ -3,6 +3,7 @@ package io.argosy.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.wire.testing.Host;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,6 +51,7 @@ final class CompletionScriptTest {
     }
 
     private static List<String> complete(String line) throws IOException, InterruptedException {
+        Host.assumeLinux("bash 4 or later");
         Process bash = new ProcessBuilder("bash", "-c", PRESS_TAB, "bash", line)
                 .directory(directory.toFile())
                 .redirectErrorStream(true)

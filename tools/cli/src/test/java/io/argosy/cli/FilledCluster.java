@@ -74,7 +74,7 @@ final class FilledCluster implements AutoCloseable {
     Run run(int form, List<String> words) {
         this.form = form;
         List<String> all = new ArrayList<>(words);
-        all.addAll(List.of("--endpoints", endpoints(), "--secret-file", secretFile.toString(), "--timeout", "60s"));
+        all.addAll(List.of("--endpoints", endpoints(), "--secret-file", secretFile.toString()));
         return Run.of(all.toArray(String[]::new));
     }
 

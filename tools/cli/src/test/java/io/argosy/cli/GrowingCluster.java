@@ -12,17 +12,13 @@ import io.argosy.client.ArgosyException;
 import io.argosy.embedded.DevPorts;
 import io.argosy.embedded.PortBlockReservation;
 import io.argosy.namesrv.Namesrv;
-import io.argosy.raft.RaftConfig;
 import io.argosy.server.config.HostPort;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -37,8 +33,6 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 abstract class GrowingCluster {
-
-    static final Duration PATIENCE = Duration.ofSeconds(60);
 
     Path folder = Path.of("");
 
@@ -70,16 +64,13 @@ abstract class GrowingCluster {
                         folder.resolve(group),
                         secret,
                         List.of(namesrv.registrationAddress()))
-                .withRaft(new BrokerConfig.Raft(
-                        RaftConfig.ElectionTiming.relaxed(1),
-                        RaftConfig.ReplicationLimits.DEFAULT,
-                        new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, 1L << 30)));
+                .withRaft(TestClusters.raft(1));
         Broker broker = Broker.start(one.withGroup(group), (exitCode, cause) -> {
             throw new AssertionError(group + " failed", cause);
         });
         brokers.put(group, broker);
         if (endpoints.put(group, broker.clientAddress().toString()) == null) {
-            broker.node().bootstrap().get(30, TimeUnit.SECONDS);
+            broker.node().bootstrap().join();
         }
     }
 
@@ -87,8 +78,7 @@ abstract class GrowingCluster {
     final void awaitAll() {
         TestClusters.awaitReady(brokers.values(), namesrv);
         brokers.keySet()
-                .forEach(group -> await().atMost(PATIENCE)
-                        .ignoreExceptionsInstanceOf(ArgosyException.class)
+                .forEach(group -> await().ignoreExceptionsInstanceOf(ArgosyException.class)
                         .until(() -> leadersKnownAt(group) == brokers.size()));
     }
 
@@ -101,17 +91,13 @@ abstract class GrowingCluster {
     }
 
     final ArgosyClient client(String group) {
-        return ArgosyClient.builder()
-                .endpoints(requireNonNull(endpoints.get(group)))
-                .requestTimeout(Duration.ofSeconds(20))
-                .build();
+        return TestClusters.client(requireNonNull(endpoints.get(group)));
     }
 
     /** @param witness knows it when this returns */
     final void kill(String group, String witness) {
         requireNonNull(brokers.remove(group)).kill();
-        await().atMost(PATIENCE)
-                .ignoreExceptionsInstanceOf(ArgosyException.class)
+        await().ignoreExceptionsInstanceOf(ArgosyException.class)
                 .until(() -> leadersKnownAt(witness) == brokers.size());
     }
 
@@ -124,13 +110,8 @@ abstract class GrowingCluster {
 
     /** @param group whose only replica is the access point */
     final Run run(String group, String... command) {
-        return run("20s", group, Arrays.asList(command));
-    }
-
-    final Run run(String timeout, String group, List<String> command) {
-        List<String> all = new ArrayList<>(command);
-        all.addAll(List.of(
-                "-e", requireNonNull(endpoints.get(group)), "--secret-file", secret.toString(), "--timeout", timeout));
+        List<String> all = new ArrayList<>(List.of(command));
+        all.addAll(List.of("-e", requireNonNull(endpoints.get(group)), "--secret-file", secret.toString()));
         return Run.of(all.toArray(String[]::new));
     }
 

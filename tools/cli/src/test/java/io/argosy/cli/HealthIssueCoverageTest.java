@@ -283,7 +283,7 @@ final class HealthIssueCoverageTest {
     void theOverviewNamesEachTroubleAndTheMenuCountsThem() throws Exception {
         cluster.show(ALL);
 
-        ParseResult parsed = ArgosyMain.commandLine()
+        ParseResult parsed = ArgosyMain.commandLineFor(new String[] {"console"})
                 .parseArgs(Stream.concat(Stream.of("console"), cluster.options().stream())
                         .toArray(String[]::new));
         ClusterConnectionConfig access = ClusterConnectionOptions.of(

@@ -57,8 +57,7 @@ final class NoBrokersTest {
     private Run run(String command, String... more) {
         List<String> words = new ArrayList<>(Arrays.asList(command.split(" ", -1)));
         words.addAll(List.of(more));
-        words.addAll(List.of(
-                "-e", namesrv.clientAddress().toString(), "--secret-file", secret.toString(), "--timeout", "5s"));
+        words.addAll(List.of("-e", namesrv.clientAddress().toString(), "--secret-file", secret.toString()));
         return Run.of(words.toArray(String[]::new));
     }
 

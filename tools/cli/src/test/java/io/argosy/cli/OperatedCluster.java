@@ -3,6 +3,7 @@ package io.argosy.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.embedded.DevCluster;
+import io.argosy.embedded.DevPorts;
 import java.nio.file.Path;
 
 /** A cluster in this process that has all features, and its operator, who knows the cluster secret. */
@@ -16,6 +17,10 @@ public final class OperatedCluster implements AutoCloseable {
 
     public static OperatedCluster start(Path folder) {
         return new OperatedCluster(TestClusters.start(folder));
+    }
+
+    public static OperatedCluster startWithOneReplica(Path folder) {
+        return new OperatedCluster(TestClusters.start(folder, DevPorts::alone));
     }
 
     public String endpoints() {

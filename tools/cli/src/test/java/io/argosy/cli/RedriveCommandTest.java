@@ -42,7 +42,7 @@ final class RedriveCommandTest extends GrowingCluster {
         List<Long> offsets = new ArrayList<>();
         try (PullConsumer consumer = client.pullConsumer(group).build()) {
             consumer.assign(queue, 0);
-            await().atMost(PATIENCE).until(() -> {
+            await().until(() -> {
                 for (ReceivedMessage message : consumer.poll(Duration.ofMillis(50))) {
                     offsets.add(message.queueOffset());
                 }
@@ -126,11 +126,9 @@ final class RedriveCommandTest extends GrowingCluster {
     void aBrokerGroupBelowTheFeatureLevelRejectsARedriveToOneGroup() throws Exception {
         Files.writeString(Files.createDirectory(folder.resolve("g3")).resolve("feature-hold"), "11");
         start(3);
-        await().atMost(PATIENCE)
-                .untilAsserted(() ->
-                        assertThat(run("raft features --broker-group g3").out()).contains("g3 is at feature level 11"));
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> json("topic create parcels --queues 1 --broker-group g3 --if-not-exists"));
+        await().untilAsserted(() ->
+                assertThat(run("raft features --broker-group g3").out()).contains("g3 is at feature level 11"));
+        await().untilAsserted(() -> json("topic create parcels --queues 1 --broker-group g3 --if-not-exists"));
         done("g3", "produce", "parcels", "-m", "body");
         json("group create packing");
         json("group seek packing parcels --to-earliest --broker-group g3");

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.admin.ParallelRequests;
+import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.embedded.DevCluster;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -12,6 +13,7 @@ import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
+import picocli.CommandLine;
 
 /** One command, run in this process, and what it printed. */
 public record Run(int code, String out, String err) {
@@ -19,11 +21,22 @@ public record Run(int code, String out, String err) {
     public static Run of(String... args) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        int code = ArgosyMain.commandLineFor(args)
-                .setOut(new PrintWriter(out, true))
-                .setErr(new PrintWriter(err, true))
-                .execute(args);
+        int code = execute(new PrintWriter(out, true), new PrintWriter(err, true), args);
         return new Run(code, out.toString(), err.toString());
+    }
+
+    /** Returns the exit code. A command without {@code --timeout} gets {@link TestClusters#TIMEOUT}. */
+    public static int execute(PrintWriter out, PrintWriter err, String... args) {
+        return ArgosyMain.commandLineFor(args)
+                .setOut(out)
+                .setErr(err)
+                .setExecutionStrategy(parsed -> {
+                    parsed.asCommandLineList()
+                            .forEach(command -> ClusterConnectionOptions.of(command.getCommandSpec())
+                                    .ifPresent(options -> options.timeoutUnlessGiven(TestClusters.TIMEOUT)));
+                    return new CommandLine.RunLast().execute(parsed);
+                })
+                .execute(args);
     }
 
     /** By the operator of the cluster, who knows its secret. */

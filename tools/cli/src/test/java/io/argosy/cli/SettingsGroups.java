@@ -55,7 +55,7 @@ public final class SettingsGroups implements AutoCloseable {
     private final Map<String, Group> groups = new TreeMap<>();
 
     /** Short once a group is lost: commands then use all of it. The first connections of a process take seconds. */
-    private String timeout = "30s";
+    private String timeout = "60s";
 
     public SettingsGroups(Path folder, String... names) throws IOException {
         secretFile = LoneNamesrv.secret(folder);

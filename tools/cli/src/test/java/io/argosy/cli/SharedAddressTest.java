@@ -26,7 +26,6 @@ import io.argosy.embedded.DevPorts;
 import io.argosy.embedded.PortBlockReservation;
 import io.argosy.namesrv.Namesrv;
 import io.argosy.namesrv.NamesrvConfig;
-import io.argosy.raft.RaftConfig;
 import io.argosy.raft.node.FatalErrorHandler;
 import io.argosy.server.config.HostPort;
 import java.io.IOException;
@@ -91,8 +90,7 @@ final class SharedAddressTest {
         namesrv = Namesrv.start(NamesrvConfig.local(secretFile));
         DevPorts own = ports.ports();
         own.addresses().keySet().forEach(id -> brokers.put(id, startBroker(id, own.addresses())));
-        await().atMost(PATIENCE)
-                .ignoreExceptionsInstanceOf(CompletionException.class)
+        await().ignoreExceptionsInstanceOf(CompletionException.class)
                 .until(() -> broker(1).node().bootstrap().join() != null);
         TestClusters.awaitReady(brokers.values(), namesrv);
         balancer.pointAt(broker(leader() % 3 + 1).clientAddress().port());
@@ -114,10 +112,7 @@ final class SharedAddressTest {
         ReplicaAddresses own = requireNonNull(internal.get(id));
         return Broker.start(
                 config.withListen(new BrokerConfig.Listen(own.client(), own.peer(), own.admin(), ops))
-                        .withRaft(new BrokerConfig.Raft(
-                                RaftConfig.ElectionTiming.relaxed(3),
-                                RaftConfig.ReplicationLimits.DEFAULT,
-                                new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, 1L << 30))),
+                        .withRaft(TestClusters.raft(3)),
                 FatalErrorHandler.HALT);
     }
 
@@ -152,15 +147,12 @@ final class SharedAddressTest {
     private static Run run(String[] words, String... options) {
         List<String> all = new ArrayList<>(List.of(words));
         all.addAll(List.of(options));
-        all.add("--timeout=60s");
         return Run.of(all.toArray(String[]::new));
     }
 
     private ArgosyClient client(String user) {
-        return ArgosyClient.builder()
-                .endpoints(shared.toString())
+        return TestClusters.clientBuilder(shared.toString())
                 .accessKey(user, SECRET)
-                .requestTimeout(Duration.ofSeconds(20))
                 .build();
     }
 
@@ -262,7 +254,7 @@ final class SharedAddressTest {
                 }
                 receipts.forEach(CompletableFuture::join);
 
-                await().atMost(PATIENCE).until(() -> {
+                await().until(() -> {
                     pull.poll(Duration.ofMillis(100)).forEach(message -> pulled.add(new String(message.body(), UTF_8)));
                     return pulled.size() >= bodies.size() && pushed.size() == bodies.size();
                 });

@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.Broker;
+import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.ClusterReadiness;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.client.ArgosyClient;
 import io.argosy.embedded.DevCluster;
 import io.argosy.embedded.DevPorts;
 import io.argosy.namesrv.Namesrv;
+import io.argosy.raft.RaftConfig;
 import io.argosy.raft.node.FatalErrorHandler;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,6 +20,9 @@ import java.util.function.UnaryOperator;
 
 /** Starts the clusters that tests run in their own JVM, on claimed ports and with relaxed timing. */
 public final class TestClusters {
+
+    /** The timeout of requests and commands that must succeed, even on a busy machine. */
+    public static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private TestClusters() {}
 
@@ -41,12 +46,20 @@ public final class TestClusters {
         }
     }
 
-    /** Builds a client whose requests survive a busy machine, on which the first one can exceed the default 3 s. */
     public static ArgosyClient client(String endpoints) {
-        return ArgosyClient.builder()
-                .endpoints(endpoints)
-                .requestTimeout(Duration.ofSeconds(20))
-                .build();
+        return clientBuilder(endpoints).build();
+    }
+
+    public static ArgosyClient.Builder clientBuilder(String endpoints) {
+        return ArgosyClient.builder().endpoints(endpoints).requestTimeout(TIMEOUT);
+    }
+
+    /** Returns relaxed elections and small log segments, for a broker that a test starts itself. */
+    public static BrokerConfig.Raft raft(int replicas) {
+        return new BrokerConfig.Raft(
+                RaftConfig.ElectionTiming.relaxed(replicas),
+                RaftConfig.ReplicationLimits.DEFAULT,
+                new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, 1L << 30));
     }
 
     /** Waits until servers that a test started itself pass {@link ClusterReadiness}. */

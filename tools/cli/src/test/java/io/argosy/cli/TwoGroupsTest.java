@@ -13,6 +13,7 @@ import io.argosy.client.PullConsumer;
 import io.argosy.client.QueueRef;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SimpleConsumer;
+import io.argosy.wire.testing.Background;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,7 +25,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
@@ -35,8 +35,7 @@ final class TwoGroupsTest extends GrowingCluster {
     /** A broker group hears of a topic in another one a moment later, and commands wait only briefly for that. */
     private void awaitRoutes(String topic) {
         for (String group : brokers.keySet()) {
-            await().atMost(PATIENCE)
-                    .ignoreExceptionsInstanceOf(ArgosyException.class)
+            await().ignoreExceptionsInstanceOf(ArgosyException.class)
                     .untilAsserted(() -> assertThat(queuesKnownAt(group, topic)).isEqualTo(ofQueues(topic, "")));
         }
     }
@@ -53,7 +52,7 @@ final class TwoGroupsTest extends GrowingCluster {
     /** The messages of one command may all go to one broker group. */
     private void produceUntilAllPlacesHaveSome(String topic) {
         awaitRoutes(topic);
-        await().atMost(PATIENCE).until(() -> {
+        await().until(() -> {
             done("g1", "produce", topic, "--count", "20");
             return !ofQueues(topic, "messages").containsValue(0L);
         });
@@ -74,7 +73,7 @@ final class TwoGroupsTest extends GrowingCluster {
                         .subscribe(topic)
                         .awaitDuration(Duration.ofMillis(100))
                         .build()) {
-            await().atMost(PATIENCE).pollInterval(Duration.ofMillis(1)).untilAsserted(() -> {
+            await().pollInterval(Duration.ofMillis(1)).untilAsserted(() -> {
                 List<ReceivedMessage> messages = consumer.receive(256, Duration.ofSeconds(60));
                 consumer.ack(messages);
                 messages.forEach(message -> ids.add(message.messageId()));
@@ -157,11 +156,12 @@ final class TwoGroupsTest extends GrowingCluster {
         receive("sales", "accounts", before);
         Set<String> acknowledged = ConcurrentHashMap.newKeySet();
         AtomicBoolean stop = new AtomicBoolean();
-        CompletableFuture<Void> load = CompletableFuture.runAsync(() -> sendUntil(stop, acknowledged));
+        CompletableFuture<Void> load =
+                CompletableFuture.runAsync(() -> sendUntil(stop, acknowledged), Background.THREADS);
         try {
             awaitMore(acknowledged);
             assertThat(run("topic delete sales --yes").out()).contains("'argosy topic undelete sales' restores it");
-            await().atMost(PATIENCE).until(() -> run("topic describe sales").code() == 0 && messages("sales") > 0);
+            await().until(() -> run("topic describe sales").code() == 0 && messages("sales") > 0);
 
             fails(CliExitCodes.REFUSED, "topic undelete sales", "the name is taken");
             assertThat(run("topic undelete sales --replace").out())
@@ -169,13 +169,13 @@ final class TwoGroupsTest extends GrowingCluster {
             awaitMore(acknowledged);
         } finally {
             stop.set(true);
-            load.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            load.join();
         }
         json("topic undelete --as=sales-new sales");
 
         assertThat(text("topic describe sales", "brokerGroup")).isEqualTo("g1,g2");
         assertThat(json("group describe accounts").get("lag").asLong()).isEqualTo(messages("sales") - before);
-        await().atMost(PATIENCE).untilAsserted(() -> {
+        await().untilAsserted(() -> {
             ids("sales").forEach(acknowledged::remove);
             ids("sales-new").forEach(acknowledged::remove);
             assertThat(acknowledged).as("lost").isEmpty();
@@ -250,9 +250,8 @@ final class TwoGroupsTest extends GrowingCluster {
     }
 
     private void awaitConsumers(String group, int count) {
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(json("group describe " + group).get("clients"))
-                        .hasSize(count));
+        await().untilAsserted(() ->
+                assertThat(json("group describe " + group).get("clients")).hasSize(count));
     }
 
     @Test
@@ -274,7 +273,7 @@ final class TwoGroupsTest extends GrowingCluster {
                 .contains("1 open transaction: producers of bills receive no status checks", "argosy txn list")
                 .contains("consumers of bills do not read the restored topic. Subscribe them to bills-old too");
         json("txn commit " + json("txn list").at("/items/0/transactionId").asText());
-        await().atMost(PATIENCE).until(() -> messages("bills-old") == 1);
+        await().until(() -> messages("bills-old") == 1);
     }
 
     private List<String> ids(String topic) throws IOException {
@@ -290,7 +289,7 @@ final class TwoGroupsTest extends GrowingCluster {
     private void sendUntil(AtomicBoolean stop, Set<String> acknowledged) {
         try (ArgosyClient client = client("g1");
                 Producer producer = client.producer().build()) {
-            await().forever().pollInterval(Duration.ofMillis(5)).until(() -> {
+            await().forever().pollInterval(Duration.ofMillis(20)).until(() -> {
                 // One that fails promises nothing.
                 producer.sendAsync(Message.of("sales", new byte[10]))
                         .handle((receipt, failure) -> failure == null && acknowledged.add(receipt.messageId()))
@@ -302,7 +301,7 @@ final class TwoGroupsTest extends GrowingCluster {
 
     private static void awaitMore(Set<String> acknowledged) {
         int before = acknowledged.size();
-        await().atMost(PATIENCE).until(() -> acknowledged.size() > before + 10);
+        await().until(() -> acknowledged.size() > before + 10);
     }
 
     @Test
@@ -310,12 +309,13 @@ final class TwoGroupsTest extends GrowingCluster {
     void aGroupThatWasAwayGetsAllThatWasSentWhileItsTopicWasSpread() throws Exception {
         json("topic create growing --broker-group g1 --queues 2 --retention 2h");
         json("group create away --from latest");
-        await().atMost(PATIENCE).until(() -> {
+        await().until(() -> {
             receive("growing", "away", 0);
             return !json("group describe away").get("queues").isEmpty();
         });
 
-        CompletableFuture<Run> spread = CompletableFuture.supplyAsync(() -> run("topic spread growing"));
+        CompletableFuture<Run> spread =
+                CompletableFuture.supplyAsync(() -> run("topic spread growing"), Background.THREADS);
         try (ArgosyClient client = client("g1");
                 Producer producer = client.producer().build()) {
             do {

@@ -17,7 +17,6 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,8 +35,7 @@ class LoginTest {
     private static final String LOG_IN = "{\"user\": \"anna\", \"secret\": \"right\"}";
 
     private final Queue<String> ran = new ConcurrentLinkedQueue<>();
-    private final HttpClient http =
-            HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(10)).build();
+    private final HttpClient http = HttpClient.newHttpClient();
     private volatile Instant now = Instant.parse("2026-01-31T08:00:00Z");
     private volatile String access = "log";
     private Optional<WebConsoleServer> started = Optional.empty();
@@ -73,7 +71,7 @@ class LoginTest {
                 server, commands("", "right"), this::commands, () -> now, RandomGenerator.of("L64X128MixRandom"));
         started = Optional.of(console);
         token = console.address("127.0.0.1").replaceFirst(".*token=", "");
-        await().atMost(Duration.ofSeconds(60)).until(() -> wants().equals("user"));
+        await().until(() -> wants().equals("user"));
     }
 
     @AfterEach

@@ -15,7 +15,6 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -47,8 +46,7 @@ class WebConsoleServerTest {
             """;
 
     private final Queue<List<String>> ran = new ConcurrentLinkedQueue<>();
-    private final HttpClient http =
-            HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(10)).build();
+    private final HttpClient http = HttpClient.newHttpClient();
     private Optional<WebConsoleServer> started = Optional.empty();
     private String token = "";
 
@@ -103,7 +101,7 @@ class WebConsoleServerTest {
                 .as("other programs on this host would get a cookie")
                 .doesNotContainKey("set-cookie");
         token = entrance.getQuery().replace("token=", "");
-        await().atMost(Duration.ofSeconds(60)).until(() -> get("/api/overview").statusCode() == 200);
+        await().until(() -> get("/api/overview").statusCode() == 200);
     }
 
     @AfterEach

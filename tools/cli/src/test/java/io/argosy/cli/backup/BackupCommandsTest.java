@@ -21,7 +21,6 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
@@ -31,8 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The backup of a cluster with two broker groups, from enabling it to a take-over. */
 final class BackupCommandsTest {
-
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     @TempDir
     private Path directory;
@@ -64,10 +61,9 @@ final class BackupCommandsTest {
     }
 
     private void awaitStates(String... states) {
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(status().findValuesAsText("state"))
-                        .as("%s", status())
-                        .containsExactly(states));
+        await().untilAsserted(() -> assertThat(status().findValuesAsText("state"))
+                .as("%s", status())
+                .containsExactly(states));
     }
 
     private Archive archive() {
@@ -75,10 +71,9 @@ final class BackupCommandsTest {
     }
 
     private void expectResetRejected(String reason) {
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(run("backup", "reset", "--broker-group", "g1", "--yes")
-                                .err())
-                        .contains(reason));
+        await().untilAsserted(() -> assertThat(
+                        run("backup", "reset", "--broker-group", "g1", "--yes").err())
+                .contains(reason));
     }
 
     private String leaderMetrics() throws IOException {
@@ -147,7 +142,7 @@ final class BackupCommandsTest {
         Files.move(directory.resolve("backup/g1/" + head.timeline()), directory.resolve("sealed"));
         expectResetRejected("every replica must check the store");
         cluster.replicas().start(cluster.replicas().dead().get(0));
-        await().atMost(PATIENCE).untilAsserted(() -> succeed("backup", "reset", "--broker-group", "g1", "--yes"));
+        await().untilAsserted(() -> succeed("backup", "reset", "--broker-group", "g1", "--yes"));
         awaitStates("archiving", "archiving");
         assertThat(succeed("consume", "orders", "--group", "billing", "--count", "2")
                         .out())

@@ -26,6 +26,7 @@ import io.argosy.client.SimpleConsumer;
 import io.argosy.client.Transaction;
 import io.argosy.client.TransactionDecision;
 import io.argosy.raft.node.FatalErrorHandler;
+import io.argosy.wire.testing.Background;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -147,7 +148,8 @@ class RestoreTest {
                 Map<Place, String> sent = new HashMap<>();
                 for (int round = 0; round < 3; round++) {
                     String prefix = round + "-";
-                    var load = CompletableFuture.supplyAsync(() -> send(producer, "orders", prefix, 200, 50_000));
+                    var load = CompletableFuture.supplyAsync(
+                            () -> send(producer, "orders", prefix, 200, 50_000), Background.THREADS);
                     Site.Id leader = site.leader();
                     site.stop(leader);
                     sent.putAll(load.join());

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.cli.TestClusters;
 import io.argosy.cli.groups.RemotingSocket;
 import io.argosy.cli.groups.RemotingSocket.Response;
 import io.argosy.client.ArgosyClient;
+import io.argosy.wire.testing.Background;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -54,7 +56,7 @@ class RocketMqHandOverTest {
             standby.restoreAll(Optional.empty()).awaitRestores("following");
             try (Producer producer = producer(primary);
                     SimpleConsumer consumer = consumer(primary)) {
-                var load = CompletableFuture.supplyAsync(() -> sendUntilRejected(producer, sent));
+                var load = CompletableFuture.supplyAsync(() -> sendUntilRejected(producer, sent), Background.THREADS);
                 await().until(() -> receive(consumer, consumed).size() >= 20);
 
                 primary.succeed("backup", "hand-over", "--yes");
@@ -208,7 +210,7 @@ class RocketMqHandOverTest {
         return ClientConfiguration.newBuilder()
                 .setEndpoints(site.endpoints())
                 .enableSsl(false)
-                .setRequestTimeout(Duration.ofSeconds(20))
+                .setRequestTimeout(TestClusters.TIMEOUT)
                 .build();
     }
 }

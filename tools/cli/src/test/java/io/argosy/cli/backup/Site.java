@@ -32,12 +32,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * A name server and broker groups in this JVM that write to, or are restored from, a backup directory. Broker group g1
- * has three replicas, and g2, if there is one, has a single replica.
+ * has three replicas by default, and g2, if there is one, has a single replica.
  */
 final class Site implements AutoCloseable {
 
@@ -58,6 +59,14 @@ final class Site implements AutoCloseable {
 
     /** Starts the name server. Sites with the same root directory share the cluster secret and the backup. */
     Site(Path root, String name, int groups) throws Exception {
+        this(root, name, groups, UnaryOperator.identity());
+    }
+
+    static Site withOneReplica(Path root, String name) throws Exception {
+        return new Site(root, name, 1, DevPorts::alone);
+    }
+
+    private Site(Path root, String name, int groups, UnaryOperator<DevPorts> shape) throws Exception {
         backup = Files.createDirectories(root.resolve("backup"));
         secret = Files.exists(root.resolve("cluster.secret"))
                 ? root.resolve("cluster.secret")
@@ -65,7 +74,7 @@ final class Site implements AutoCloseable {
         ports = PortBlockReservation.take(groups);
         namesrv = LoneNamesrv.start(ports.ports(), secret);
         for (int group = 1; group <= groups; group++) {
-            DevPorts own = ports.ports().ofGroup(group);
+            DevPorts own = shape.apply(ports.ports()).ofGroup(group);
             for (int replica : own.addresses().keySet()) {
                 Id id = new Id("g" + group, replica);
                 configs.put(id, config(id, own, root.resolve(name).resolve(id.group + "-" + replica)));
@@ -256,8 +265,7 @@ final class Site implements AutoCloseable {
 
     Run run(String... words) {
         return Run.of(Stream.concat(
-                        Stream.of(words),
-                        Stream.of("--endpoints", endpoints(), "--secret-file", secret.toString(), "--timeout", "60s"))
+                        Stream.of(words), Stream.of("--endpoints", endpoints(), "--secret-file", secret.toString()))
                 .toArray(String[]::new));
     }
 

@@ -7,15 +7,16 @@ import static org.awaitility.Awaitility.await;
 import io.argosy.broker.Broker;
 import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.ReplicaAddresses;
-import io.argosy.cli.ArgosyMain;
+import io.argosy.cli.Run;
+import io.argosy.cli.TestClusters;
 import io.argosy.embedded.DevPorts;
 import io.argosy.embedded.PortBlockReservation;
 import io.argosy.server.config.HostPort;
+import io.argosy.wire.testing.Background;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
@@ -27,8 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code raft bootstrap}, as a script calls it that has just started the brokers. */
 final class BootstrapTest {
-
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     @TempDir
     private Path folder;
@@ -47,8 +46,8 @@ final class BootstrapTest {
     private void start(int id, Path secret) {
         HostPort client = requireNonNull(addresses.get(id)).client();
         brokers.add(Broker.start(
-                BrokerConfig.local(
-                        id, addresses, client.withPort(0), folder.resolve("broker-" + id), secret, List.of()),
+                BrokerConfig.local(id, addresses, client.withPort(0), folder.resolve("broker-" + id), secret, List.of())
+                        .withRaft(TestClusters.raft(3)),
                 (exitCode, cause) -> {
                     throw new AssertionError("replica " + id + " failed", cause);
                 }));
@@ -61,14 +60,23 @@ final class BootstrapTest {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
 
-        CompletableFuture<Integer> code = CompletableFuture.supplyAsync(() -> ArgosyMain.commandLine()
-                .setOut(new PrintWriter(out, true))
-                .setErr(new PrintWriter(err, true))
-                .execute("raft", "bootstrap", "--admin", admin, "--secret-file", secret.toString(), "--timeout", "2m"));
+        CompletableFuture<Integer> code = CompletableFuture.supplyAsync(
+                () -> Run.execute(
+                        new PrintWriter(out, true),
+                        new PrintWriter(err, true),
+                        "raft",
+                        "bootstrap",
+                        "--admin",
+                        admin,
+                        "--secret-file",
+                        secret.toString(),
+                        "--timeout",
+                        "2m"),
+                Background.THREADS);
         // No broker listens, then only the one that is asked does.
-        await().atMost(PATIENCE).until(() -> err.toString().contains("connection refused"));
+        await().until(() -> err.toString().contains("connection refused"));
         start(1, secret);
-        await().atMost(PATIENCE).until(() -> err.toString().contains("did not say what its store is"));
+        await().until(() -> err.toString().contains("did not say what its store is"));
         start(2, secret);
         start(3, secret);
 

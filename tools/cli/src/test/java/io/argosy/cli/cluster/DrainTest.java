@@ -14,6 +14,7 @@ import io.argosy.embedded.DevCluster;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.MemberInfo;
 import io.argosy.proto.v1.PeerProgress;
+import io.argosy.wire.testing.Background;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -84,13 +85,12 @@ final class DrainTest {
             AtomicBoolean over = new AtomicBoolean();
             AtomicLong sent = new AtomicLong();
             CompletableFuture<Void> load = CompletableFuture.runAsync(
-                    () -> {
-                        while (!over.get()) {
-                            producer.send(Message.of("orders", new byte[100]));
-                            sent.incrementAndGet();
-                        }
-                    },
-                    sending -> new Thread(sending, "load").start());
+                    () -> await().forever().pollInterval(Duration.ofMillis(10)).until(() -> {
+                        producer.send(Message.of("orders", new byte[100]));
+                        sent.incrementAndGet();
+                        return over.get();
+                    }),
+                    Background.THREADS);
             try {
                 for (int round = 0; round < Math.max(1, TIMED_DRAINS); round++) {
                     await().atMost(PATIENCE).until(() -> leads(cluster, 2) && (sent.get() > 0 || load.isDone()));
@@ -115,11 +115,10 @@ final class DrainTest {
             drainByConfigurationFile(cluster, folder);
             assertThat(done(cluster, "raft log-level info --of leases --replica 3"))
                     .contains("logs leases at level info for 10m");
-            assertThat(refused(cluster, "raft log-level info --of lease --replica 3 --timeout 60s"))
+            assertThat(refused(cluster, "raft log-level info --of lease --replica 3"))
                     .contains("leases");
-            assertThat(refused(cluster, "raft reload --replica 3 --timeout 60s"))
-                    .contains("has no configuration file to reload");
-            assertThat(refused(cluster, "raft drain --replica 9 --timeout 60s")).contains("has no replica 9");
+            assertThat(refused(cluster, "raft reload --replica 3")).contains("has no configuration file to reload");
+            assertThat(refused(cluster, "raft drain --replica 9")).contains("has no replica 9");
         }
     }
 
@@ -133,13 +132,11 @@ final class DrainTest {
                         "hosts: " + hosts + "\nself: 3\nsecretFile: " + cluster.secretFile())
                 .toString();
 
-        Run drained = Run.of("raft", "drain", "--config", file, "--wait", "2m", "--timeout", "60s");
+        Run drained = Run.of("raft", "drain", "--config", file, "--wait", "2m");
 
         assertThat(drained.out()).as(drained.err()).startsWith("replica 3 ").contains("you can stop it now");
         assertThat(done(cluster, "raft status")).containsPattern("3 +VOTER .*drained");
-        assertThat(Run.of("raft", "drain", "--config", file, "--undo", "--timeout", "60s")
-                        .code())
-                .isZero();
+        assertThat(Run.of("raft", "drain", "--config", file, "--undo").code()).isZero();
         assertThat(Run.of("raft", "drain", "--config", file, "--replica", "3").err())
                 .contains("either --replica or --config");
         assertThat(Run.of("raft", "drain", "--config", file + "x").code()).isEqualTo(2);
@@ -172,7 +169,7 @@ final class DrainTest {
     }
 
     private static String done(DevCluster cluster, String command) {
-        Run run = Run.at(cluster, (command + " --timeout 60s").split(" ", -1));
+        Run run = Run.at(cluster, command.split(" ", -1));
         assertThat(run.code()).as(command + ": " + run.err()).isZero();
         return run.out();
     }

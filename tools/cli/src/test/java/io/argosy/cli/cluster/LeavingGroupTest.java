@@ -59,7 +59,7 @@ final class LeavingGroupTest {
     @BeforeEach
     void start() {
         cluster = TestClusters.start(folder, ports -> ports.alone().withGroups(2));
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(stages()).containsExactly("g1 serving", "g2 serving"));
+        await().untilAsserted(() -> assertThat(stages()).containsExactly("g1 serving", "g2 serving"));
     }
 
     private HostPort first() {
@@ -107,7 +107,7 @@ final class LeavingGroupTest {
         assertThat(refused("broker-group drain g2")).contains("cannot drain the last active broker group");
         assertThat(read("steps", "workers", sent))
                 .isEqualTo(IntStream.range(0, sent).mapToObj(Integer::toString).toList());
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(left()).containsExactly("fifo_topic steps  0"));
+        await().untilAsserted(() -> assertThat(left()).containsExactly("fifo_topic steps  0"));
         done("topic delete steps --yes");
     }
 
@@ -153,16 +153,15 @@ final class LeavingGroupTest {
                 PullConsumer audit = client.pullConsumer("audit").build()) {
             audit.commit(new QueueRef("orders", "g2", 0), 0);
         }
-        await().atMost(PATIENCE)
-                .untilAsserted(
+        await().untilAsserted(
                         () -> assertThat(left()).containsExactly("unread orders audit 5", "unstarted  workers 5"));
         done("group alter workers --from latest");
         done("group seek audit orders --to-latest --broker-group g1");
 
         done("user create root --superuser --secret-from " + cluster.secretFile());
         assertThat(refused("broker-group remove g1 --yes")).contains("this is the home broker group");
-        await().atMost(PATIENCE).untilAsserted(() -> done("cluster home g2"));
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(left()).isEmpty());
+        await().untilAsserted(() -> done("cluster home g2"));
+        await().untilAsserted(() -> assertThat(left()).isEmpty());
     }
 
     private void newMessagesAndTopicsGoToTheOtherGroup() throws IOException {
@@ -192,12 +191,11 @@ final class LeavingGroupTest {
                     .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
                     .withDeadlineAfter(PATIENCE.toSeconds(), TimeUnit.SECONDS);
             Resource orders = Resource.newBuilder().setName("orders").build();
-            await().atMost(PATIENCE)
-                    .until(() -> stub.queryRoute(io.argosy.proto.v2.QueryRouteRequest.newBuilder()
-                                            .setTopic(orders)
-                                            .build())
-                                    .getMessageQueuesCount()
-                            == 4);
+            await().until(() -> stub.queryRoute(io.argosy.proto.v2.QueryRouteRequest.newBuilder()
+                                    .setTopic(orders)
+                                    .build())
+                            .getMessageQueuesCount()
+                    == 4);
             SendMessageRequest send = SendMessageRequest.newBuilder()
                     .addMessages(io.argosy.proto.v2.Message.newBuilder()
                             .setTopic(orders)
@@ -237,8 +235,8 @@ final class LeavingGroupTest {
     }
 
     private void assertIsGone() {
-        await().atMost(PATIENCE).until(() -> !takesClients(first()));
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(stages()).containsExactly("g2 serving"));
+        await().until(() -> !takesClients(first()));
+        await().untilAsserted(() -> assertThat(stages()).containsExactly("g2 serving"));
     }
 
     private static boolean takesClients(HostPort address) {
@@ -254,22 +252,17 @@ final class LeavingGroupTest {
     }
 
     private ArgosyClient client() {
-        return ArgosyClient.builder()
-                .endpoints(cluster.endpoints())
-                .requestTimeout(Duration.ofSeconds(20))
-                .build();
+        return TestClusters.client(cluster.endpoints());
     }
 
     /** The name server hears of a topic a moment after its broker group, and commands wait only briefly for that. */
     private void awaitRoute(String topic, Predicate<List<QueueRef>> wanted) {
-        await().atMost(PATIENCE)
-                .ignoreExceptionsInstanceOf(ArgosyException.class)
-                .until(() -> {
-                    // A client remembers what it was told.
-                    try (ArgosyClient client = client()) {
-                        return wanted.test(client.queues(topic));
-                    }
-                });
+        await().ignoreExceptionsInstanceOf(ArgosyException.class).until(() -> {
+            // A client remembers what it was told.
+            try (ArgosyClient client = client()) {
+                return wanted.test(client.queues(topic));
+            }
+        });
     }
 
     /** Some of them, at least. */
@@ -322,7 +315,7 @@ final class LeavingGroupTest {
     private Run run(String command) {
         List<String> words = new ArrayList<>(List.of(command.split(" ", -1)));
         words.addAll(List.of(
-                "-e", cluster.endpoints(), "--secret-file", cluster.secretFile().toString(), "--timeout", "30s"));
+                "-e", cluster.endpoints(), "--secret-file", cluster.secretFile().toString()));
         return Run.of(words.toArray(String[]::new));
     }
 

@@ -8,7 +8,7 @@ import io.argosy.admin.CliExitCodes;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PublishMultiQueue;
-import io.argosy.cli.ArgosyMain;
+import io.argosy.cli.Run;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
@@ -99,10 +99,7 @@ final class LogDumpTest {
     void whatIsNoSegmentIsWrongUsage() throws IOException {
         Path file = Files.writeString(folder.resolve("README.md"), "# not a segment");
 
-        int code = ArgosyMain.commandLine()
-                .setOut(new PrintWriter(out, true))
-                .setErr(new PrintWriter(err, true))
-                .execute("log", "dump", file.toString());
+        int code = Run.execute(new PrintWriter(out, true), new PrintWriter(err, true), "log", "dump", file.toString());
 
         assertThat(code).isEqualTo(CliExitCodes.USAGE);
         assertThat(err.toString()).contains("not a segment file");
@@ -142,10 +139,7 @@ final class LogDumpTest {
     private int dump(String... more) {
         List<String> args = new ArrayList<>(List.of("log", "dump", folder.toString()));
         args.addAll(List.of(more));
-        return ArgosyMain.commandLine()
-                .setOut(new PrintWriter(out, true))
-                .setErr(new PrintWriter(err, true))
-                .execute(args.toArray(String[]::new));
+        return Run.execute(new PrintWriter(out, true), new PrintWriter(err, true), args.toArray(String[]::new));
     }
 
     private List<JsonNode> items() throws IOException {

@@ -6,7 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.argosy.broker.Broker;
 import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.ReplicaAddresses;
-import io.argosy.cli.ArgosyMain;
+import io.argosy.cli.Run;
+import io.argosy.cli.TestClusters;
 import io.argosy.embedded.PortBlockReservation;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -49,7 +50,8 @@ final class RecoverQuorumCommandTest {
         List<Broker> brokers = new ArrayList<>();
         try {
             addresses.forEach((id, own) -> brokers.add(Broker.start(
-                    BrokerConfig.local(id, addresses, own.client().withPort(0), dataDirectory(id), secret, List.of()),
+                    BrokerConfig.local(id, addresses, own.client().withPort(0), dataDirectory(id), secret, List.of())
+                            .withRaft(TestClusters.raft(3)),
                     (exitCode, cause) -> {
                         throw new AssertionError("replica " + id + " failed", cause);
                     })));
@@ -78,10 +80,8 @@ final class RecoverQuorumCommandTest {
     /** Runs a command that must succeed, and returns its standard error. */
     private static String argosy(List<String> arguments) {
         StringWriter err = new StringWriter();
-        int exitCode = ArgosyMain.commandLine()
-                .setOut(new PrintWriter(new StringWriter()))
-                .setErr(new PrintWriter(err, true))
-                .execute(arguments.toArray(String[]::new));
+        int exitCode = Run.execute(
+                new PrintWriter(new StringWriter()), new PrintWriter(err, true), arguments.toArray(String[]::new));
         assertThat(exitCode).as(err.toString()).isZero();
         return err.toString();
     }

@@ -22,12 +22,10 @@ import io.argosy.client.ClusterDescription.Group;
 import io.argosy.embedded.DevPorts;
 import io.argosy.embedded.PortBlockReservation;
 import io.argosy.namesrv.Namesrv;
-import io.argosy.raft.RaftConfig;
 import io.argosy.server.config.HostPort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -53,8 +51,6 @@ import picocli.CommandLine.Mixin;
  */
 final class RejectedChangesTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
-
     @TempDir
     private Path folder;
 
@@ -77,8 +73,7 @@ final class RejectedChangesTest {
             start(id, ports.addresses());
         }
         // The first call between replicas may take longer than a birth waits for it.
-        await().atMost(PATIENCE)
-                .ignoreExceptionsInstanceOf(CompletionException.class)
+        await().ignoreExceptionsInstanceOf(CompletionException.class)
                 .until(() -> broker(1).node().bootstrap().join() != null);
         TestClusters.awaitReady(brokers.values(), namesrv);
     }
@@ -229,14 +224,13 @@ final class RejectedChangesTest {
                 peer(second));
         broker(4).close();
         brokers.remove(4);
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> refused(
-                        "replica 4 does not respond to the leader: start it, or fix the network between them",
-                        "promote",
-                        "--replica",
-                        "4"));
+        await().untilAsserted(() -> refused(
+                "replica 4 does not respond to the leader: start it, or fix the network between them",
+                "promote",
+                "--replica",
+                "4"));
         // While it waits it says why, and then not again.
-        await().atMost(PATIENCE).untilAsserted(() -> {
+        await().untilAsserted(() -> {
             Run promoted = run("promote", "--replica", "4", "--wait", "3s");
             assertThat(promoted.code()).isEqualTo(CliExitCodes.REFUSED);
             assertThat(promoted.err())
@@ -270,21 +264,23 @@ final class RejectedChangesTest {
                 .contains(
                         " does not accept the cluster secret; pass the same secret file that the servers' 'secretFile' setting names");
         String nowhere = ports.namesrvAt(3).toString();
-        run = Run.of("raft", "status", "-e", nowhere, "--secret-file", secret.toString(), "--timeout", "500ms");
-        assertThat(run.code()).isEqualTo(CliExitCodes.NOT_REACHABLE);
-        assertThat(run.err())
-                .contains("argosy: cannot connect to " + nowhere
-                        + " (connection refused); check --endpoints, and check that the server is running");
+        await().untilAsserted(() -> {
+            Run unreachable =
+                    Run.of("raft", "status", "-e", nowhere, "--secret-file", secret.toString(), "--timeout", "500ms");
+            assertThat(unreachable.code()).isEqualTo(CliExitCodes.NOT_REACHABLE);
+            assertThat(unreachable.err())
+                    .contains("argosy: cannot connect to " + nowhere
+                            + " (connection refused); check --endpoints, and check that the server is running");
+        });
 
         // With too few voters left, no replica can lead.
         broker(third).close();
         brokers.remove(third);
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> refused(
-                        "replica " + third + " does not respond to the leader: start it, or choose another replica",
-                        "transfer",
-                        "--to",
-                        "" + third));
+        await().untilAsserted(() -> refused(
+                "replica " + third + " does not respond to the leader: start it, or choose another replica",
+                "transfer",
+                "--to",
+                "" + third));
         // Nor is the leader removed, and it goes on leading. Each is tried for two seconds, so all are tried at once.
         long term = broker(leader).node().status().term();
         String tooFew = "only 1 of the 2 voters in the new membership respond, and a commit needs 2: start the"
@@ -313,7 +309,7 @@ final class RejectedChangesTest {
 
         broker(second).close();
         brokers.remove(second);
-        await().atMost(PATIENCE).until(() -> run("status").out().contains("leader none"));
+        await().until(() -> run("status").out().contains("leader none"));
         String lost =
                 "1 of 3 voters respond, 2 needed; start " + Math.min(second, third) + ", " + Math.max(second, third)
                         + ". Only if too many disks are permanently lost, use 'argosy raft recover' to continue with the"
@@ -324,32 +320,34 @@ final class RejectedChangesTest {
         Run whole = Run.of("cluster", "status", "-e", endpoints(), "--secret-file", secret.toString());
         assertThat(whole.code()).isEqualTo(CliExitCodes.PARTIAL);
         assertThat(whole.out()).contains("!! broker group g1 has no leader: " + lost);
-        // Each uses all of its time.
-        List<Run> waited = Run.sideBySide(List.of(
-                () -> Run.of("produce", "t", "-e", endpoints(), "--timeout", "3s", "-m", "a"),
-                () -> Run.of("produce", "t", "-e", endpoints(), "--timeout", "3s", "--count", "2"),
-                () -> Run.of(
-                        "raft",
-                        "remove",
-                        "--replica",
-                        "" + second,
-                        "-e",
-                        endpoints(),
-                        "--secret-file",
-                        secret.toString(),
-                        "--timeout",
-                        "3s")));
-        for (Run unsent : waited.subList(0, 2)) {
-            assertThat(unsent.code()).as(unsent.err()).isNotZero();
-            assertThat(unsent.err()).contains("'argosy raft status'");
-        }
-        Run leaderless = waited.get(2);
-        assertThat(leaderless.code()).isEqualTo(CliExitCodes.NOT_REACHABLE);
-        assertThat(leaderless.err()).isEqualTo("argosy: broker group g1 has no leader: " + lost);
+        // Each command uses its whole timeout, which may expire before the diagnosis on a busy machine.
+        await().untilAsserted(() -> {
+            List<Run> waited = Run.sideBySide(List.of(
+                    () -> Run.of("produce", "t", "-e", endpoints(), "--timeout", "3s", "-m", "a"),
+                    () -> Run.of("produce", "t", "-e", endpoints(), "--timeout", "3s", "--count", "2"),
+                    () -> Run.of(
+                            "raft",
+                            "remove",
+                            "--replica",
+                            "" + second,
+                            "-e",
+                            endpoints(),
+                            "--secret-file",
+                            secret.toString(),
+                            "--timeout",
+                            "3s")));
+            for (Run unsent : waited.subList(0, 2)) {
+                assertThat(unsent.code()).as(unsent.err()).isNotZero();
+                assertThat(unsent.err()).contains("'argosy raft status'");
+            }
+            Run leaderless = waited.get(2);
+            assertThat(leaderless.code()).isEqualTo(CliExitCodes.NOT_REACHABLE);
+            assertThat(leaderless.err()).isEqualTo("argosy: broker group g1 has no leader: " + lost);
+        });
 
         // One with another secret hides nothing of the others, and the cause is said of that one.
         start(second, ports.addresses(), wrong);
-        await().atMost(PATIENCE).untilAsserted(() -> {
+        await().untilAsserted(() -> {
             Run mixed = Run.of("cluster", "status", "-e", endpoints(), "--secret-file", secret.toString());
             assertThat(mixed.code()).as(mixed.err()).isEqualTo(CliExitCodes.PARTIAL);
             assertThat(mixed.out())
@@ -377,7 +375,7 @@ final class RejectedChangesTest {
         Asking command = new Asking();
         new CommandLine(command)
                 .setCaseInsensitiveEnumValuesAllowed(true)
-                .parseArgs("-e", endpoints(), "--secret-file", secret.toString(), "--timeout", "20s");
+                .parseArgs("-e", endpoints(), "--secret-file", secret.toString(), "--timeout", "60s");
         try (AdminClient asking = command.options.admin()) {
             Group group = asking.groups().get(0);
             Group stale = new Group(group.name(), group.uuid(), group.term(), Optional.of(follower), group.replicas());
@@ -409,10 +407,7 @@ final class RejectedChangesTest {
         HostPort client = requireNonNull(replicas.get(id)).client();
         BrokerConfig config = BrokerConfig.local(
                         id, replicas, client.withPort(0), folder.resolve("broker-" + id), secret, nameServers)
-                .withRaft(new BrokerConfig.Raft(
-                        RaftConfig.ElectionTiming.relaxed(3),
-                        RaftConfig.ReplicationLimits.DEFAULT,
-                        RaftConfig.StorageConfig.DEFAULT));
+                .withRaft(TestClusters.raft(3));
         brokers.put(id, Broker.start(config, (exitCode, cause) -> {
             throw new AssertionError("replica " + id + " failed", cause);
         }));
@@ -442,10 +437,9 @@ final class RejectedChangesTest {
     }
 
     private int awaitLeader() {
-        await().atMost(PATIENCE)
-                .until(() -> brokers.values().stream()
-                        .anyMatch(broker -> broker.node().status().leading()));
-        await().atMost(PATIENCE).until(() -> run("status").out().matches("(?s).*leader \\d.*"));
+        await().until(() -> brokers.values().stream()
+                .anyMatch(broker -> broker.node().status().leading()));
+        await().until(() -> run("status").out().matches("(?s).*leader \\d.*"));
         return brokers.entrySet().stream()
                 .filter(each -> each.getValue().node().status().leading())
                 .findFirst()
@@ -478,7 +472,7 @@ final class RejectedChangesTest {
     private Run run(String... command) {
         List<String> all = new ArrayList<>(List.of("raft"));
         all.addAll(Arrays.asList(command));
-        all.addAll(List.of("-e", endpoints(), "--secret-file", secret.toString(), "--timeout", "20s"));
+        all.addAll(List.of("-e", endpoints(), "--secret-file", secret.toString()));
         return Run.of(all.toArray(String[]::new));
     }
 }

@@ -60,12 +60,12 @@ final class ApplyCommandTest {
 
     /** Runs a command whose words are separated by spaces, and requires it to succeed. */
     private Run argosy(String line) {
-        return ok(Run.at(cluster, (line + " --timeout 60s").split(" ", -1)));
+        return ok(Run.at(cluster, line.split(" ", -1)));
     }
 
     private String[] applyWords(String yaml, String... options) throws IOException {
         Path file = Files.writeString(folder.resolve("cluster.yaml"), yaml);
-        List<String> words = new ArrayList<>(List.of("apply", "-f", file.toString(), "--timeout", "60s"));
+        List<String> words = new ArrayList<>(List.of("apply", "-f", file.toString()));
         words.addAll(List.of(options));
         return words.toArray(String[]::new);
     }
@@ -323,7 +323,7 @@ final class ApplyCommandTest {
             var builder = client.simpleConsumer("many").awaitDuration(Duration.ofMillis(10));
             topics.forEach(builder::subscribe);
             try (SimpleConsumer consumer = builder.build()) {
-                await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+                await().untilAsserted(() -> {
                     assertThat(consumer.receive(1, Duration.ofSeconds(30))).isEmpty();
                     assertThat(argosy("client list -o json").out()).contains("many-29");
                 });
@@ -370,7 +370,7 @@ final class ApplyCommandTest {
                         .subscribe("busy")
                         .awaitDuration(Duration.ofMillis(10))
                         .build()) {
-            await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+            await().untilAsserted(() -> {
                 assertThat(consumer.receive(1, Duration.ofSeconds(30))).isEmpty();
                 assertThat(argosy("client list -o json").out()).contains("reader", "busy");
             });

@@ -23,7 +23,9 @@ final class ConfigSchemaTest {
 
     private static Set<String> optionsOfCreateAndAlter(String command) {
         Set<String> names = new TreeSet<>();
-        Objects.requireNonNull(ArgosyMain.commandLine().getSubcommands().get(command))
+        Objects.requireNonNull(ArgosyMain.commandLineFor(new String[] {command})
+                        .getSubcommands()
+                        .get(command))
                 .getSubcommands()
                 .forEach((name, subcommand) -> {
                     if (name.equals("create") || name.equals("alter")) {

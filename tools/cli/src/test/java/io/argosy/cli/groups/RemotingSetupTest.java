@@ -13,12 +13,12 @@ import io.argosy.cli.TestClusters;
 import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.cli.groups.RemotingSocket.Response;
 import io.argosy.embedded.DevCluster;
+import io.argosy.embedded.DevPorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -65,7 +65,7 @@ final class RemotingSetupTest {
 
     @BeforeAll
     void start() throws IOException {
-        cluster = TestClusters.start(folder.resolve("data"));
+        cluster = TestClusters.start(folder.resolve("data"), DevPorts::alone);
         operatorSecret = run("user", "create", "operator", "--superuser", "-o", "json")
                 .json()
                 .get("secret")
@@ -99,10 +99,7 @@ final class RemotingSetupTest {
     }
 
     private Run run(String... args) {
-        List<String> words = new ArrayList<>(Arrays.asList(args));
-        words.addAll(List.of(
-                "-e", cluster.endpoints(), "--secret-file", cluster.secretFile().toString()));
-        return Run.of(words.toArray(String[]::new));
+        return Run.at(cluster, args);
     }
 
     private RemotingSocket connect() throws IOException {
@@ -323,18 +320,18 @@ final class RemotingSetupTest {
 
     @Test
     void describeNamesTheRetrySettingsThatRemotingConsumersIgnore() throws IOException {
-        run("group", "create", "retrying");
-        assertThat(run("group", "describe", "retrying").out())
+        run("group", "create", "ignoring");
+        assertThat(run("group", "describe", "ignoring").out())
                 .contains("17 attempts")
                 .doesNotContain("do not apply");
 
-        consumer("a", "retrying", "", tags("events", "*"));
-        assertThat(run("group", "describe", "retrying").out())
+        consumer("a", "ignoring", "", tags("events", "*"));
+        assertThat(run("group", "describe", "ignoring").out())
                 .contains("do not apply to remoting consumers: the default attempts", "the default delays");
-        assertThat(run("group", "describe", "retrying", "-o", "json").out()).doesNotContain("do not apply");
+        assertThat(run("group", "describe", "ignoring", "-o", "json").out()).doesNotContain("do not apply");
 
-        run("group", "alter", "retrying", "--attempts=3", "--delays=1m");
-        assertThat(run("group", "describe", "retrying").out())
+        run("group", "alter", "ignoring", "--attempts=3", "--delays=1m");
+        assertThat(run("group", "describe", "ignoring").out())
                 .contains(
                         "do not apply to remoting consumers: waiting if everything fails, and the acknowledgement timeout");
     }

@@ -125,8 +125,7 @@ final class SettingsCommandsTest {
                 .subscribe("jobs")
                 .listener(message -> ConsumeResult.FAILURE)
                 .build()) {
-            await().atMost(Duration.ofSeconds(60))
-                    .until(() -> run("dlq", "list").out().contains("strict"));
+            await().until(() -> run("dlq", "list").out().contains("strict"));
             // The dead-letter topic is listed before its first message is stored.
             await().untilAsserted(() -> assertThat(lettersOf("strict")).startsWith("1 stored"));
             await().untilAsserted(() -> assertThat(consumer.cachedMessages()).isZero());
@@ -149,8 +148,7 @@ final class SettingsCommandsTest {
                 .subscribe("jobs")
                 .listener(message -> ConsumeResult.FAILURE)
                 .build()) {
-            await().atMost(Duration.ofSeconds(60))
-                    .untilAsserted(() -> assertThat(lettersOf("strict")).isEqualTo("2 stored, 1 wait, 1 again"));
+            await().untilAsserted(() -> assertThat(lettersOf("strict")).isEqualTo("2 stored, 1 wait, 1 again"));
             await().untilAsserted(() -> assertThat(consumer.cachedMessages()).isZero());
         }
         assertThat(run("cluster", "status").out())
@@ -169,7 +167,7 @@ final class SettingsCommandsTest {
             for (String topic : List.of("stays", "left")) {
                 run("topic", "create", topic, "--queues", "1");
                 producer.send(Message.of(topic, new byte[] {1}));
-                assertThat(run("consume", topic, "--group", "shop", "--count", "1", "--timeout", "60s")
+                assertThat(run("consume", topic, "--group", "shop", "--count", "1")
                                 .code())
                         .isZero();
             }
@@ -179,10 +177,9 @@ final class SettingsCommandsTest {
         try (SimpleConsumer consumer =
                 client.simpleConsumer("shop").subscribe("stays").build()) {
             consumer.ack(receive(consumer));
-            await().atMost(Duration.ofSeconds(60))
-                    .untilAsserted(() -> assertThat(run("group", "explain", "shop", "--for", "1ms")
-                                    .out())
-                            .contains("No consumer subscribes to left any longer", "argosy group forget shop left"));
+            await().untilAsserted(() -> assertThat(
+                            run("group", "explain", "shop", "--for", "1ms").out())
+                    .contains("No consumer subscribes to left any longer", "argosy group forget shop left"));
 
             assertThat(run("group", "forget", "shop", "left").code()).isEqualTo(CliExitCodes.USAGE);
             assertThat(run("group", "forget", "shop", "stays", "--yes").err()).contains("is still reading topic stays");
@@ -210,7 +207,7 @@ final class SettingsCommandsTest {
                         cluster.endpoints(),
                         "--secret-file",
                         cluster.secretFile().toString());
-        try (AdminClient admin = asking.options.admin()) {
+        try (AdminClient admin = asking.options.admin(TestClusters.TIMEOUT)) {
             List<GaugeValue> gauges = admin.describe(admin.groups().get(0)).getGaugesList();
 
             assertThat(gauges).extracting(GaugeValue::getName).hasSameElementsAs(UnhealthyCluster.GAUGES);
@@ -277,7 +274,7 @@ final class SettingsCommandsTest {
                         cluster.endpoints(),
                         "--secret-file",
                         cluster.secretFile().toString());
-        try (AdminClient admin = asking.options.admin()) {
+        try (AdminClient admin = asking.options.admin(TestClusters.TIMEOUT)) {
             ClusterDescription.Group group = admin.groups().get(0);
             for (ClusterDescription.Replica replica : group.replicas()) {
                 String name = "passed-on-" + replica.replicaId();
@@ -316,7 +313,10 @@ final class SettingsCommandsTest {
                         .code())
                 .isZero();
 
-        Run paused = run("consume", "held", "--group", "keepers", "--until-end");
+        // The command omits the notice if the broker takes more than two seconds to report the pause.
+        Run paused = await().until(
+                        () -> run("consume", "held", "--group", "keepers", "--until-end"),
+                        run -> run.code() != CliExitCodes.OK);
         assertThat(run("group", "resume", "keepers").code()).isZero();
         Run resumed = run("consume", "held", "--group", "keepers", "--until-end");
 
@@ -371,12 +371,11 @@ final class SettingsCommandsTest {
     void aDescriptionCountsTheMessagesThatEachClientHolds() {
         try (Producer producer = client.producer().build();
                 SimpleConsumer consumer =
-                        client.simpleConsumer("holding").subscribe("held").build()) {
-            producer.send(Message.of("held", new byte[1]));
-            await().atMost(Duration.ofSeconds(60))
-                    .until(() -> !consumer.receive(1, Duration.ofMinutes(5)).isEmpty());
+                        client.simpleConsumer("holding").subscribe("leased").build()) {
+            producer.send(Message.of("leased", new byte[1]));
+            await().until(() -> !consumer.receive(1, Duration.ofMinutes(5)).isEmpty());
 
-            await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+            await().untilAsserted(() -> {
                 JsonNode group =
                         run("group", "describe", "holding", "-o", "json").json();
                 assertThat(group.path("inFlightByClient")
@@ -442,10 +441,9 @@ final class SettingsCommandsTest {
 
             assertThat(run("group", "drop-filter", "choosers", "parts", "paid").err())
                     .contains("add --yes");
-            await().atMost(Duration.ofSeconds(60))
-                    .until(() -> run("group", "drop-filter", "choosers", "parts", "paid", "--yes")
-                            .err()
-                            .contains("a consumer in consumer group choosers uses the filter paid"));
+            await().until(() -> run("group", "drop-filter", "choosers", "parts", "paid", "--yes")
+                    .err()
+                    .contains("a consumer in consumer group choosers uses the filter paid"));
             assertThat(run("group", "drop-filter", "choosers", "parts", "open", "--yes")
                             .err())
                     .contains("no messages in topic parts are waiting for the filter open");
@@ -463,11 +461,10 @@ final class SettingsCommandsTest {
                 client.simpleConsumer("readers").subscribe("news").build()) {
             consumer.ack(receive(consumer));
             // That the consumer holds no message is known once its replica has told the leader.
-            await().atMost(Duration.ofSeconds(60))
-                    .until(() -> !run("group", "describe", "readers", "-o", "json")
-                            .json()
-                            .get("clients")
-                            .isEmpty());
+            await().until(() -> !run("group", "describe", "readers", "-o", "json")
+                    .json()
+                    .get("clients")
+                    .isEmpty());
             old = receive(consumer);
             assertThat(run("group", "delete", "readers").err()).contains("add --yes");
             Run refused = run("group", "delete", "readers", "--yes");
@@ -475,8 +472,7 @@ final class SettingsCommandsTest {
             assertThat(refused.err()).contains("consumer group readers has connected consumers");
         }
 
-        await().atMost(Duration.ofSeconds(60))
-                .until(() -> run("group", "delete", "readers", "--yes").code() == CliExitCodes.OK);
+        await().until(() -> run("group", "delete", "readers", "--yes").code() == CliExitCodes.OK);
 
         assertThat(run("group", "list").out()).doesNotContain("readers");
         assertThat(run("group", "delete", "readers", "--yes").err()).contains("there is no consumer group readers");

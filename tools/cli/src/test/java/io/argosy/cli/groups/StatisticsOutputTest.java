@@ -8,7 +8,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.CliExitCodes;
-import io.argosy.cli.ArgosyMain;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.cli.connection.ClusterConnectionOptions;
@@ -22,6 +21,7 @@ import io.argosy.proto.v1.ListGroupsRequest;
 import io.argosy.proto.v1.ListGroupsResponse;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.io.Writer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -221,11 +221,13 @@ final class StatisticsOutputTest {
         run("consume", "watched", "--group", "watchers", "--count", "1");
         Pipe pipe = new Pipe(2);
 
-        int code = ArgosyMain.commandLine()
-                .setOut(new PrintWriter(pipe))
-                .execute(line("group", "list", "--watch", "-o", "json").toArray(String[]::new));
+        StringWriter err = new StringWriter();
+        int code = Run.execute(
+                new PrintWriter(pipe),
+                new PrintWriter(err, true),
+                line("group", "list", "--watch", "-o", "json").toArray(String[]::new));
 
-        assertThat(code).isZero();
+        assertThat(code).as(err.toString()).isZero();
         List<JsonNode> looks = new ArrayList<>();
         new ObjectMapper()
                 .readerFor(JsonNode.class)
@@ -262,7 +264,7 @@ final class StatisticsOutputTest {
         Asking asking = new Asking();
         new CommandLine(asking).parseArgs(line().toArray(String[]::new));
 
-        try (AdminClient admin = asking.common.admin()) {
+        try (AdminClient admin = asking.common.admin(TestClusters.TIMEOUT)) {
             List<Replica> replicas = admin.groups().get(0).replicas();
 
             assertThat(replicas).hasSize(3).allSatisfy(replica -> {

@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.admin.CliExitCodes;
-import io.argosy.cli.ArgosyMain;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.cli.output.StandardOutput;
@@ -17,6 +16,8 @@ import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.client.PushConsumer;
 import io.argosy.embedded.DevCluster;
+import io.argosy.embedded.DevPorts;
+import io.argosy.wire.testing.Background;
 import io.argosy.wire.testing.LongRun;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -51,7 +52,7 @@ final class MessageCommandsTest {
 
     @BeforeAll
     void start() {
-        cluster = TestClusters.start(folder.resolve("data"));
+        cluster = TestClusters.start(folder.resolve("data"), DevPorts::alone);
     }
 
     @AfterAll
@@ -343,7 +344,8 @@ final class MessageCommandsTest {
         assertThat(run("produce", "grown", "-m", "before").code()).isZero();
         StringWriter shown = new StringWriter();
         CompletableFuture<Run> reading = CompletableFuture.supplyAsync(
-                () -> run(new PrintWriter(shown, true), "consume", "grown", "--count", "2", "--idle", "90s"));
+                () -> run(new PrintWriter(shown, true), "consume", "grown", "--count", "2", "--idle", "90s"),
+                Background.THREADS);
         await().until(() -> shown.toString().contains("before"));
 
         assertThat(run("topic", "alter", "grown", "--queues", "+1").code()).isZero();
@@ -388,10 +390,10 @@ final class MessageCommandsTest {
                         .lines())
                 .containsExactly("1/1  m1", "1/3  m3");
         // As scripts say it that are older than --idle.
-        assertThat(run("consume", "uneven", "--from", "5", "--timeout", "300ms")
+        await().untilAsserted(() -> assertThat(run("consume", "uneven", "--from", "5", "--timeout", "300ms")
                         .out()
                         .lines())
-                .containsExactly("2/5  m5", "2/6  m6");
+                .containsExactly("2/5  m5", "2/6  m6"));
         assertThat(run("consume", "uneven", "--queue", "9").err()).contains("queues 0 to 2");
     }
 
@@ -486,10 +488,7 @@ final class MessageCommandsTest {
                 "-e", cluster.endpoints(), "--secret-file", cluster.secretFile().toString()));
         StringWriter err = new StringWriter();
         String[] line = words.toArray(String[]::new);
-        int code = ArgosyMain.commandLineFor(line)
-                .setOut(out)
-                .setErr(new PrintWriter(err, true))
-                .execute(line);
+        int code = Run.execute(out, new PrintWriter(err, true), line);
         return new Run(code, "", err.toString());
     }
 

@@ -17,6 +17,7 @@ import io.argosy.client.PullConsumer;
 import io.argosy.client.PushConsumer;
 import io.argosy.client.TransactionDecision;
 import io.argosy.embedded.DevCluster;
+import io.argosy.embedded.DevPorts;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -53,9 +54,8 @@ final class MessagingOperationsTest {
 
     @BeforeAll
     void start() {
-        cluster = TestClusters.start(folder.resolve("data"));
+        cluster = TestClusters.start(folder.resolve("data"), DevPorts::alone);
         client = TestClusters.client(cluster.endpoints());
-        assertThat(run("produce", "first", "-m", "x", "--after", "1s").code()).isZero();
     }
 
     @AfterAll
@@ -116,9 +116,7 @@ final class MessagingOperationsTest {
         try (Producer other = client.producer()
                 .transactionChecker(message -> TransactionDecision.COMMIT, "refunds")
                 .build()) {
-            try (ArgosyClient dying = ArgosyClient.builder()
-                            .endpoints(cluster.endpoints())
-                            .build();
+            try (ArgosyClient dying = TestClusters.client(cluster.endpoints());
                     Producer producer = dying.producer().build()) {
                 producer.sendInTransaction(message("refunds", "by one that died"));
             }

@@ -3,7 +3,7 @@ package io.argosy.cli.secrets;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.admin.CliExitCodes;
-import io.argosy.cli.ArgosyMain;
+import io.argosy.cli.Run;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -21,9 +21,7 @@ final class GenerateCertsCommandTest {
     private String run(int exitCode, String... words) {
         StringWriter printed = new StringWriter();
         PrintWriter out = new PrintWriter(printed);
-        assertThat(ArgosyMain.commandLine().setOut(out).setErr(out).execute(words))
-                .as(() -> printed.toString())
-                .isEqualTo(exitCode);
+        assertThat(Run.execute(out, out, words)).as(() -> printed.toString()).isEqualTo(exitCode);
         return printed.toString();
     }
 

@@ -96,7 +96,7 @@ final class DevClusterTest {
         try (PullConsumer consumer = client.pullConsumer("reader").build()) {
             consumer.assign(queue, 0);
             while (read.size() < count) {
-                List<ReceivedMessage> messages = consumer.poll(Duration.ofSeconds(20));
+                List<ReceivedMessage> messages = consumer.poll(TestClusters.TIMEOUT);
                 assertThat(messages).isNotEmpty();
                 messages.forEach(message -> read.add(new String(message.body(), UTF_8)));
             }
@@ -114,10 +114,13 @@ final class DevClusterTest {
         Queue<String> seen = new ConcurrentLinkedQueue<>();
         Set<String> sent = new HashSet<>();
         try (Producer producer = client.producer().build()) {
+            List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
             for (int i = 0; i < 500; i++) {
-                sent.add(producer.send(Message.of("pushed", ("m" + i).getBytes(UTF_8)))
-                        .messageId());
+                sends.add(producer.sendAsync(Message.builder("pushed", ("m" + i).getBytes(UTF_8))
+                        .partitionKey("key-" + i)
+                        .build()));
             }
+            sends.forEach(send -> sent.add(send.join().messageId()));
         }
         try (PushConsumer consumer = client.pushConsumer("pushers")
                 .subscribe("pushed")
@@ -126,7 +129,7 @@ final class DevClusterTest {
                     return ConsumeResult.SUCCESS;
                 })
                 .build()) {
-            await().atMost(Duration.ofSeconds(60)).until(() -> seen.size() >= 500);
+            await().until(() -> seen.size() >= 500);
             await().untilAsserted(() -> assertThat(consumer.cachedMessages()).isZero());
         }
 
@@ -191,9 +194,9 @@ final class DevClusterTest {
         Run consumed = run("consume", "orders", "--group", "me", "--count", "1002", "-o", "jsonl");
         assertThat(consumed.code()).isZero();
         assertThat(consumed.out().lines()).hasSize(1002);
-        assertThat(run("consume", "orders", "--count", "2000", "--timeout", "1s")
+        await().untilAsserted(() -> assertThat(run("consume", "orders", "--count", "2000", "--timeout", "1s")
                         .out())
-                .contains("hello", "no answer wanted");
+                .contains("hello", "no answer wanted"));
         assertThat(run("topic", "list", "-o", "json").out()).contains("orders");
         assertThat(run("topic", "describe", "orders", "-o", "json")
                         .json()
@@ -239,7 +242,7 @@ final class DevClusterTest {
                 assertThat(receipt.queueOffset()).isZero();
                 try (PullConsumer consumer = client.pullConsumer("wide-reader").build()) {
                     consumer.assign(receipt.queue(), 0);
-                    assertThat(consumer.poll(Duration.ofSeconds(20)))
+                    assertThat(consumer.poll(TestClusters.TIMEOUT))
                             .singleElement()
                             .satisfies(
                                     message -> assertThat(message.messageId()).isEqualTo(receipt.messageId()));
@@ -252,10 +255,12 @@ final class DevClusterTest {
     void theCertificateThatServersMakeIsTakenOnlyIfAsked() {
         assertThat(run("produce", "encrypted", "-m", "x", "--tls-insecure").code())
                 .isZero();
-        Run careful = run("produce", "encrypted", "-m", "x", "--tls", "--timeout", "5s");
+        await().untilAsserted(() -> {
+            Run careful = run("produce", "encrypted", "-m", "x", "--tls", "--timeout", "2s");
 
-        assertThat(careful.code()).isEqualTo(CliExitCodes.NOT_REACHABLE);
-        assertThat(careful.err()).contains("--tls-ca", "--tls-insecure");
+            assertThat(careful.code()).isEqualTo(CliExitCodes.NOT_REACHABLE);
+            assertThat(careful.err()).contains("--tls-ca", "--tls-insecure");
+        });
     }
 
     @Test

@@ -45,8 +45,7 @@ final class AccessControlCommandsTest {
     }
 
     private ArgosyClient client(String user, String secret) {
-        return ArgosyClient.builder()
-                .endpoints(cluster.endpoints())
+        return TestClusters.clientBuilder(cluster.endpoints())
                 .accessKey(user, secret)
                 .build();
     }
@@ -57,7 +56,7 @@ final class AccessControlCommandsTest {
                         client.simpleConsumer("billing").subscribe("orders").build()) {
             producer.send(Message.of("orders", new byte[] {1}));
             List<ReceivedMessage> received = new ArrayList<>();
-            await().atMost(Duration.ofSeconds(60)).until(() -> {
+            await().until(() -> {
                 received.addAll(consumer.receive(10, Duration.ofSeconds(30)));
                 return !received.isEmpty();
             });

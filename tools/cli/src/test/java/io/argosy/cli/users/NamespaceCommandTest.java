@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.cli.OperatedCluster;
+import io.argosy.cli.TestClusters;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.SimpleConsumer;
 import java.io.IOException;
@@ -23,8 +24,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** A namespace gets topics of its own, as an operator does that. */
 final class NamespaceCommandTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
-
     @TempDir
     private Path folder;
 
@@ -32,7 +31,7 @@ final class NamespaceCommandTest {
 
     @BeforeEach
     void start() {
-        cluster = OperatedCluster.start(folder);
+        cluster = OperatedCluster.startWithOneReplica(folder);
     }
 
     @AfterEach
@@ -49,17 +48,14 @@ final class NamespaceCommandTest {
     @Test
     void aNamespaceIsKeptApartOnceItsClientsAreGone() throws IOException {
         cluster.done("produce", "orders", "-m", "of all", "--namespace", "shop");
-        try (ArgosyClient shop = ArgosyClient.builder()
-                        .endpoints(cluster.endpoints())
+        try (ArgosyClient shop = TestClusters.clientBuilder(cluster.endpoints())
                         .namespace("shop")
                         .build();
                 SimpleConsumer consumer =
                         shop.simpleConsumer("billing").subscribe("orders").build()) {
             assertThat(consumer.receive(1, Duration.ofSeconds(30))).hasSize(1);
-            await().atMost(PATIENCE)
-                    .until(() -> cluster.done("namespace", "list", "-o", "json")
-                            .out()
-                            .contains("\"shop\""));
+            await().until(() ->
+                    cluster.done("namespace", "list", "-o", "json").out().contains("\"shop\""));
 
             assertThat(cluster.run("namespace", "create", "shop"))
                     .satisfies(refused -> assertThat(refused.code()).isEqualTo(CliExitCodes.REFUSED))
@@ -69,8 +65,7 @@ final class NamespaceCommandTest {
             assertThat(shared.get("separate").asBoolean()).isFalse();
             assertThat(shared.get("clients").asInt()).isPositive();
         }
-        await().atMost(PATIENCE)
-                .until(() -> cluster.run("namespace", "create", "shop").code() == CliExitCodes.OK);
+        await().until(() -> cluster.run("namespace", "create", "shop").code() == CliExitCodes.OK);
         assertThat(cluster.run("namespace", "create", "a%b").code()).isEqualTo(CliExitCodes.USAGE);
 
         cluster.done("produce", "orders", "-m", "of the shop", "--namespace", "shop");

@@ -33,7 +33,7 @@ final class OperatorUsersTest {
 
     @BeforeAll
     static void start() throws IOException {
-        cluster = OperatedCluster.start(folder);
+        cluster = OperatedCluster.startWithOneReplica(folder);
         keep("root", cluster.run("user", "create", "root", "--superuser", "-o", "json"));
     }
 

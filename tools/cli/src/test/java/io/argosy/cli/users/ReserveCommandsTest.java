@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.cli.OperatedCluster;
 import io.argosy.cli.Run;
+import io.argosy.cli.TestClusters;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
@@ -30,8 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
 final class ReserveCommandsTest {
 
     private static final String SECRET = "the same for all users";
-
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     private Path secret;
     private OperatedCluster cluster;
@@ -88,8 +87,7 @@ final class ReserveCommandsTest {
     @Test
     @Order(2)
     void theJavaAdminSetsAndRemovesAReserve() {
-        try (ArgosyClient client = ArgosyClient.builder()
-                .endpoints(cluster.endpoints())
+        try (ArgosyClient client = TestClusters.clientBuilder(cluster.endpoints())
                 .accessKey("root", SECRET)
                 .build()) {
             var admin = client.admin();
@@ -114,28 +112,25 @@ final class ReserveCommandsTest {
                         .err())
                 .contains("warning: the reserve of topic ledger is only 10KiB", "at least 1MiB");
         done("produce ledger --count 1 --size 9KiB");
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(cluster.run("cluster", "status").out())
-                        .contains("topic ledger will reject new messages when its reserve is full"));
+        await().untilAsserted(() -> assertThat(cluster.run("cluster", "status").out())
+                .contains("topic ledger will reject new messages when its reserve is full"));
         done("produce ledger --count 1 --size 1KiB");
 
         done("raft transfer");
 
-        try (ArgosyClient client =
-                        ArgosyClient.builder().endpoints(cluster.endpoints()).build();
+        try (ArgosyClient client = TestClusters.client(cluster.endpoints());
                 Producer producer =
                         client.producer().deliveryTimeout(Duration.ofSeconds(1)).build()) {
             Message message = Message.of("ledger", new byte[1]);
-            await().atMost(PATIENCE)
-                    .untilAsserted(() -> assertThatThrownBy(() -> producer.send(message))
-                            .hasMessageContainingAll("topic ledger rejects new messages", "reserve of 10KiB"));
+            await().untilAsserted(() -> assertThatThrownBy(() -> producer.send(message))
+                    .hasMessageContainingAll("topic ledger rejects new messages", "reserve of 10KiB"));
         }
         assertThat(done("topic describe ledger -o json").out()).containsPattern("\"maxOffset\" ?: ?2\\b");
         assertThat(cluster.run("cluster", "status").out()).contains("fill its reserve of 10KiB");
 
         done("consume ledger --group books --count 2");
 
-        await().atMost(PATIENCE).untilAsserted(() -> done("produce ledger -m accepted"));
+        await().untilAsserted(() -> done("produce ledger -m accepted"));
     }
 
     @Test
