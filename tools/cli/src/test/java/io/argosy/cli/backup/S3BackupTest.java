@@ -15,6 +15,7 @@ import io.argosy.cli.backup.StoredMessages.Place;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Compression;
 import io.argosy.client.Producer;
+import io.argosy.wire.testing.Background;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.io.InputStream;
@@ -35,7 +36,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs a broker group with an encrypted backup on S3Proxy. */
-@LongRun
 class S3BackupTest {
 
     private static final String URL = "s3://" + S3ProxyServer.BUCKET + "/prod";
@@ -49,6 +49,27 @@ class S3BackupTest {
     }
 
     @Test
+    void anEncryptedBackupRestoresAllMessagesAfterTheDiskIsLost() throws Exception {
+        try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
+                Site site = Site.withOneReplica(root, "site").useStore(encryptedStore(s3, URL))) {
+            Map<Place, String> sent;
+            try (ArgosyClient client = site.create().client();
+                    Producer producer =
+                            client.producer().compression(Compression.NONE).build()) {
+                sent = send(producer, "orders", "confidential-", 100);
+            }
+            site.awaitArchived();
+            site.wipeAll();
+
+            assertNoLogObjectContains("confidential-");
+            assertThat(restoredMessages(site, Optional.empty(), "--take-over"))
+                    .hasSize(100)
+                    .isEqualTo(sent);
+        }
+    }
+
+    @Test
+    @LongRun
     void everythingIsFromTheRestoredInstantAndOldHandlesAndTicketsAreRejected() throws Exception {
         try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
                 Site site = new Site(root, "site", 1).useStore(encryptedStore(s3, URL))) {
@@ -57,6 +78,7 @@ class S3BackupTest {
     }
 
     @Test
+    @LongRun
     void aStalledStoreRejectsNoSendAndLeavesOneGapBetweenTwoRestorablePeriods() throws Exception {
         try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
                 Site site = new Site(root, "site", 1).useStore(encryptedStore(s3, URL))) {
@@ -97,22 +119,21 @@ class S3BackupTest {
             JsonNode timeline = verified.json().at("/items/0/timelines/0");
             assertThat(timeline.get("gaps")).hasSize(1);
             assertThat(timeline.get("restorable")).hasSize(2);
-            assertThat(logObjects())
-                    .isNotEmpty()
-                    .allSatisfy(object ->
-                            assertThat(Files.readString(object, ISO_8859_1)).doesNotContain("before-gap-"));
+            assertNoLogObjectContains("before-gap-");
 
             assertThat(site.restoreAll(Optional.of(inGap)).awaitRestores("failed"))
                     .allSatisfy(row -> assertThat(row.get("problem").asText()).contains("restorable"));
             site.wipeAll();
-            assertThat(restoredMessages(site, beforeGap, "--copy")).isEqualTo(sentBeforeGap);
-            assertThat(restoredMessages(site, afterGap, "--take-over")).isEqualTo(retainedAfterGap);
+            assertThat(restoredMessages(site, Optional.of(beforeGap), "--copy")).isEqualTo(sentBeforeGap);
+            assertThat(restoredMessages(site, Optional.of(afterGap), "--take-over"))
+                    .isEqualTo(retainedAfterGap);
 
             assertAlteredAndDeletedObjectsAreNamed(s3);
         }
     }
 
     @Test
+    @LongRun
     void aStandbyFollowsTheBucketTakesOverAndFencesThePrimary() throws Exception {
         try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
                 Site primary = new Site(root, "primary", 1).useStore(encryptedStore(s3, URL));
@@ -144,6 +165,7 @@ class S3BackupTest {
     }
 
     @Test
+    @LongRun
     void aHandOverPrintsItsProgressWhileTheStoreIsStalledAndCanBeRepeated() throws Exception {
         try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
                 Site site = new Site(root, "site", 1).useStore(encryptedStore(s3, URL))) {
@@ -165,6 +187,7 @@ class S3BackupTest {
     }
 
     @Test
+    @LongRun
     void aStandbyOfAMissingBucketNamesTheBucketOnceAndShowsNoLag() throws Exception {
         try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
                 Site site = new Site(root, "site", 1).useStore(encryptedStore(s3, "s3://absent/prod"))) {
@@ -176,6 +199,13 @@ class S3BackupTest {
                         assertThat(row.hasNonNull("lagMillis")).isFalse();
                     });
         }
+    }
+
+    private void assertNoLogObjectContains(String text) throws IOException {
+        assertThat(logObjects())
+                .isNotEmpty()
+                .allSatisfy(object ->
+                        assertThat(Files.readString(object, ISO_8859_1)).doesNotContain(text));
     }
 
     private void assertAlteredAndDeletedObjectsAreNamed(S3ProxyServer s3) throws IOException {
@@ -197,7 +227,8 @@ class S3BackupTest {
 
     private static Map<Place, String> sendDuringFailover(Site site, Producer producer) {
         Site.Id leader = site.leader();
-        var load = CompletableFuture.supplyAsync(() -> send(producer, "orders", "before-gap-", 200));
+        var load =
+                CompletableFuture.supplyAsync(() -> send(producer, "orders", "before-gap-", 200), Background.THREADS);
         site.stop(leader);
         Map<Place, String> sent = load.join();
         site.start(leader);
@@ -234,8 +265,8 @@ class S3BackupTest {
         }
     }
 
-    private static Map<Place, String> restoredMessages(Site site, Instant time, String mode) {
-        site.restoreAll(Optional.of(time)).promote(mode);
+    private static Map<Place, String> restoredMessages(Site site, Optional<Instant> time, String mode) {
+        site.restoreAll(time).promote(mode);
         try (ArgosyClient client = site.client()) {
             return read(client, "orders");
         } finally {

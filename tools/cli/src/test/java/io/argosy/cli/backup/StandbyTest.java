@@ -20,6 +20,7 @@ import io.argosy.client.Compression;
 import io.argosy.client.Producer;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.QueueRef;
+import io.argosy.wire.testing.Background;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.net.URI;
@@ -28,7 +29,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
@@ -40,7 +40,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Follows a backup with a standby site, and promotes it. */
-@LongRun
 class StandbyTest {
 
     private static final Optional<Instant> NEWEST = Optional.empty();
@@ -49,6 +48,31 @@ class StandbyTest {
     private Path root;
 
     @Test
+    void aHandOverLosesNothingAndFencesThePrimary() throws Exception {
+        try (Site primary = Site.withOneReplica(root, "primary");
+                Site standby = Site.withOneReplica(root, "standby");
+                ArgosyClient client = primary.create().client();
+                Producer producer = client.producer().build()) {
+            standby.restoreAll(NEWEST).awaitRestores("following");
+            Map<Place, String> acknowledged = send(producer, "orders", "kept-", 100);
+
+            primary.succeed("backup", "hand-over", "--yes");
+            assertThatThrownBy(() -> send(producer, "orders", "late-", 1))
+                    .isInstanceOf(ArgosyException.Refused.class)
+                    .hasMessageContaining("handed over to another cluster");
+            standby.promote("--take-over");
+
+            assertContinuesAfter(standby, acknowledged);
+            await().untilAsserted(() ->
+                    assertThat(primary.backups().at("/0/state").asText()).isEqualTo("taken-over"));
+            assertThatThrownBy(() -> send(producer, "orders", "late-", 1))
+                    .isInstanceOf(ArgosyException.Refused.class)
+                    .hasMessageContaining("has taken over its backup");
+        }
+    }
+
+    @Test
+    @LongRun
     void aHandOverOfTwoBrokerGroupsUnderLoadLosesNothing() throws Exception {
         try (Site primary = new Site(root, "primary", 2);
                 Site standby = new Site(root, "standby", 2)) {
@@ -61,14 +85,15 @@ class StandbyTest {
             });
             Map<Place, String> acknowledged = new ConcurrentHashMap<>();
             try (ArgosyClient client = primary.client();
-                    Producer producer = client.producer()
-                            .deliveryTimeout(Duration.ofSeconds(5))
-                            .build()) {
-                var load = CompletableFuture.runAsync(() -> {
-                    for (int i = 0; ; i++) {
-                        acknowledged.putAll(send(producer, "orders", i + "-", 1));
-                    }
-                });
+                    Producer producer = client.producer().build()) {
+
+                var load = CompletableFuture.runAsync(
+                        () -> {
+                            for (int i = 0; ; i++) {
+                                acknowledged.putAll(send(producer, "orders", i + "-", 1));
+                            }
+                        },
+                        Background.THREADS);
                 await().until(() -> acknowledged.keySet().stream()
                                 .map(place -> place.queue().group())
                                 .distinct()
@@ -80,25 +105,20 @@ class StandbyTest {
 
                 assertThatThrownBy(load::join).hasCauseInstanceOf(ArgosyException.class);
             }
-            try (ArgosyClient client = standby.client();
-                    Producer producer = client.producer().build()) {
-                assertThat(read(client, "orders")).containsAllEntriesOf(acknowledged);
-                assertThat(send(producer, "orders", "new-", 10))
-                        .doesNotContainKeys(acknowledged.keySet().toArray(Place[]::new));
-            }
+            assertContinuesAfter(standby, acknowledged);
         }
     }
 
     @Test
+    @LongRun
     void aTakeOverFencesTheRunningPrimaryAndAnotherStandbyFollowsTheNewTimeline() throws Exception {
         try (Site primary = new Site(root, "primary", 1);
                 Site first = new Site(root, "first", 1);
                 Site second = new Site(root, "second", 1)) {
             Map<Place, String> expected;
             try (ArgosyClient client = primary.create().client();
-                    Producer producer = client.producer()
-                            .deliveryTimeout(Duration.ofSeconds(5))
-                            .build()) {
+                    Producer producer = client.producer().build()) {
+
                 expected = send(producer, "orders", "kept-", 10);
                 Instant time = StoredMessages.betweenRequests();
                 send(producer, "orders", "undone-", 10);
@@ -132,6 +152,7 @@ class StandbyTest {
     }
 
     @Test
+    @LongRun
     void aStandbyReplaysSavedMessagesAndTheBackupThatItContinuesHasThem() throws Exception {
         try (Site primary = new Site(root, "primary", 1);
                 Site standby = new Site(root, "standby", 1)) {
@@ -171,6 +192,7 @@ class StandbyTest {
     }
 
     @Test
+    @LongRun
     void replicasThatMissThePromotionOrLoseTheirDisksJoinLater() throws Exception {
         try (Site primary = new Site(root, "primary", 1);
                 Site standby = new Site(root, "standby", 1);
@@ -208,6 +230,7 @@ class StandbyTest {
     }
 
     @Test
+    @LongRun
     void aForgottenDataDirectoryIsNamedAndTheRestoreContinuesOnceItIsGone() throws Exception {
         try (Site site = new Site(root, "site", 1)) {
             Map<Place, String> expected;
@@ -235,6 +258,7 @@ class StandbyTest {
     }
 
     @Test
+    @LongRun
     void aCopyIsPromotedFromTheLongestReplicaWhileTheStoreIsUnreachable() throws Exception {
         try (Site primary = new Site(root, "primary", 1);
                 Site standby = new Site(root, "standby", 1)) {
@@ -265,6 +289,7 @@ class StandbyTest {
     }
 
     @Test
+    @LongRun
     void aStandbyContinuesAfterAGapAndATimeInTheGapIsRejected() throws Exception {
         try (Site primary = new Site(root, "primary", 1);
                 Site standby = new Site(root, "standby", 1);
@@ -306,6 +331,7 @@ class StandbyTest {
     }
 
     @Test
+    @LongRun
     void aClonedBrokerGroupIsDetectedAndNeverMixedIntoTheBackup() throws Exception {
         try (Site original = new Site(root, "original", 1);
                 Site clone = new Site(root, "clone", 1)) {
@@ -335,6 +361,16 @@ class StandbyTest {
             try (ArgosyClient client = clone.client()) {
                 assertThat(read(client, "orders")).isEqualTo(expected);
             }
+        }
+    }
+
+    /** Checks that a promoted site has the acknowledged messages, and stores new ones at other offsets. */
+    private static void assertContinuesAfter(Site promoted, Map<Place, String> acknowledged) {
+        try (ArgosyClient client = promoted.client();
+                Producer producer = client.producer().build()) {
+            assertThat(read(client, "orders")).containsAllEntriesOf(acknowledged);
+            assertThat(send(producer, "orders", "new-", 10))
+                    .doesNotContainKeys(acknowledged.keySet().toArray(Place[]::new));
         }
     }
 
