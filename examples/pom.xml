@@ -12,7 +12,7 @@
 
   <properties>
     <!-- The cluster of the tests lives for seconds: the second compiler would only take time from it. -->
-    <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Drocketmq.log.level=WARN -Drocketmq.log.root=${project.build.directory}/official-client</argLine>
+    <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m -Drocketmq.log.level=WARN -Drocketmq.log.root=${project.build.directory}/official-client</argLine>
     <argosy.skip>${argosy.skip.processes}</argosy.skip>
   </properties>
 

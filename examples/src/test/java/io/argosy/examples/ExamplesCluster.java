@@ -3,20 +3,26 @@ package io.argosy.examples;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.cli.ArgosyMain;
+import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.cli.connection.ResolvedSubcommand;
 import io.argosy.cli.servers.RunServerCommand;
+import io.argosy.client.ArgosyClient;
 import io.argosy.embedded.DevCluster;
 import io.argosy.embedded.DevPorts;
 import io.argosy.raft.node.FatalErrorHandler;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine;
 
 /** What {@code argosy dev} starts, though with one replica, which starts faster, and the command line. */
 public final class ExamplesCluster implements AutoCloseable {
+
+    /** The timeout of requests, and of commands without {@code --timeout}. It is long enough for a busy machine. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     /** To look at only. */
     private static final CommandLine COMMANDS = ArgosyMain.commandLine();
@@ -35,6 +41,13 @@ public final class ExamplesCluster implements AutoCloseable {
 
     public String endpoints() {
         return cluster.endpoints();
+    }
+
+    public static ArgosyClient client(String endpoints) {
+        return ArgosyClient.builder()
+                .endpoints(endpoints)
+                .requestTimeout(TIMEOUT)
+                .build();
     }
 
     /** How a command ended, and what it printed. */
@@ -63,6 +76,12 @@ public final class ExamplesCluster implements AutoCloseable {
         int code = ArgosyMain.commandLineFor(line)
                 .setOut(new PrintWriter(out, true))
                 .setErr(new PrintWriter(err, true))
+                .setExecutionStrategy(parsed -> {
+                    parsed.asCommandLineList()
+                            .forEach(command -> ClusterConnectionOptions.of(command.getCommandSpec())
+                                    .ifPresent(options -> options.timeoutUnlessGiven(TIMEOUT)));
+                    return new CommandLine.RunLast().execute(parsed);
+                })
                 .execute(line);
         return new Outcome(code, out.toString(), err.toString());
     }

@@ -36,7 +36,7 @@ final class ExamplesTest {
     @BeforeAll
     void start() {
         cluster = ExamplesCluster.start(folder);
-        client = ArgosyClient.builder().endpoints(cluster.endpoints()).build();
+        client = ExamplesCluster.client(cluster.endpoints());
     }
 
     @AfterAll
@@ -181,8 +181,7 @@ final class ExamplesTest {
     }
 
     private void assertNothingIsLeftFor(String group) {
-        await().atMost(Duration.ofSeconds(60))
-                .untilAsserted(() -> assertThat(cluster.argosy("group", "describe", group, "-o", "json"))
-                        .containsPattern("\"lag\" ?: ?0\\b"));
+        await().untilAsserted(() -> assertThat(cluster.argosy("group", "describe", group, "-o", "json"))
+                .containsPattern("\"lag\" ?: ?0\\b"));
     }
 }

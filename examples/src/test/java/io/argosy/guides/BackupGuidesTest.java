@@ -1,6 +1,7 @@
 package io.argosy.guides;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.argosy.examples.ExamplesCluster;
 import io.argosy.examples.ExamplesCluster.Outcome;
@@ -12,7 +13,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -31,7 +31,9 @@ final class BackupGuidesTest {
 
     private static final String BACKUP = "docs/operate/backup-restore.md";
     private static final String STANDBY = "docs/operate/standby.md";
-    private static final Duration PATIENCE = Duration.ofSeconds(45);
+
+    /** Includes the start of a server's JVM. */
+    static final Duration PATIENCE = Duration.ofMinutes(3);
 
     /** Matches what differs between runs in a page's output: an ellipsis, a time, a UUID, a duration or a size. */
     private static final Pattern VARIABLE =
@@ -195,7 +197,11 @@ final class BackupGuidesTest {
             boolean readOnly = block.lines().stream().allMatch(line -> line.matches("argosy \\w+ (status|list)\\b.*"));
             for (String machine :
                     block.machines().stream().filter(machines::has).toList()) {
-                run(machine, script, block.where(), expected, readOnly ? PATIENCE : Duration.ZERO);
+                if (readOnly) {
+                    repeat(machine, script, expected);
+                } else {
+                    run(machine, script, block.where(), expected);
+                }
                 if (script.contains("systemctl restart")) {
                     awaitHealthy(machine);
                 }
@@ -216,35 +222,26 @@ final class BackupGuidesTest {
                 .find();
     }
 
-    private String repeat(String machine, String script, Predicate<String> expected) throws Exception {
-        return run(machine, script, script, expected, PATIENCE);
+    private void repeat(String machine, String script, Predicate<String> expected) {
+        await().atMost(PATIENCE)
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(500))
+                .untilAsserted(() -> run(machine, script, script, expected));
     }
 
-    private String run(String machine, String script, String where, Predicate<String> expected, Duration patience)
-            throws Exception {
-        long startNanos = System.nanoTime();
-        while (true) {
-            Outcome outcome = machines.run(machine, script, where);
-            if (outcome.code() == 0 && expected.test(outcome.out())) {
-                return outcome.out();
-            }
-            if (System.nanoTime() - startNanos >= patience.toNanos()) {
-                throw new AssertionError("unexpected result of %s on %s: exit code %s, output:%n%s%s"
-                        .formatted(where, machine, outcome.code(), outcome.out(), machines.logs()));
-            }
-            pauseBetweenPolls();
+    private void run(String machine, String script, String where, Predicate<String> expected) throws Exception {
+        Outcome outcome = machines.run(machine, script, where);
+        if (outcome.code() != 0 || !expected.test(outcome.out())) {
+            throw new AssertionError("unexpected result of %s on %s: exit code %s, output:%n%s%s"
+                    .formatted(where, machine, outcome.code(), outcome.out(), machines.logs()));
         }
     }
 
-    static void pauseBetweenPolls() {
-        LockSupport.parkNanos(Duration.ofMillis(200).toNanos());
-    }
-
-    private void awaitHealthy(String machine) throws Exception {
+    private void awaitHealthy(String machine) {
         repeat(machine, "argosy cluster status", printed -> printed.contains("LEADER"));
     }
 
-    private void awaitUpload(String machine) throws Exception {
+    private void awaitUpload(String machine) {
         repeat(
                 machine,
                 "argosy backup status -o json",

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.examples.ExamplesCluster;
+import io.argosy.wire.testing.Host;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -26,7 +27,7 @@ import java.util.function.BiFunction;
  */
 final class Bash implements AutoCloseable {
 
-    private static final long BLOCK_SECONDS_MAX = 60;
+    private static final long BLOCK_SECONDS_MAX = 180;
 
     private static final String ARGOSY = """
             #!/usr/bin/env bash
@@ -57,6 +58,7 @@ final class Bash implements AutoCloseable {
 
     /** @param cli executes {@code argosy}, given the shell's working directory and the arguments */
     Bash(BiFunction<Path, List<String>, ExamplesCluster.Outcome> cli, Path folder) throws IOException {
+        Host.assumeLinux("the GNU tools that the manual's shell blocks use");
         this.cli = cli;
         this.folder = Files.createDirectories(folder.resolve("reader"));
         calls = Files.createDirectories(folder.resolve("calls"));

@@ -218,8 +218,7 @@ final class GuidesTest {
 
         private void prepare(String situation) {
             assertThat(situation).as("the one that is known here").isEqualTo("two open transactions");
-            try (ArgosyClient client =
-                            ArgosyClient.builder().endpoints(endpoints).build();
+            try (ArgosyClient client = ExamplesCluster.client(endpoints);
                     Producer producer = client.producer().build()) {
                 producer.sendInTransaction(Message.of("payments", "paid".getBytes(UTF_8)));
                 producer.sendInTransaction(Message.of("payments", "cancelled".getBytes(UTF_8)));
@@ -237,6 +236,7 @@ final class GuidesTest {
         @Override
         public void close() throws IOException {
             bash.close();
+            programs.close();
         }
     }
 }

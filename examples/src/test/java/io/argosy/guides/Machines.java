@@ -1,6 +1,7 @@
 package io.argosy.guides;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.argosy.cli.ArgosyMain;
 import io.argosy.embedded.PortBlockReservation;
@@ -58,13 +59,13 @@ final class Machines implements AutoCloseable {
 
     Machines(Path folder, List<String> names) throws IOException {
         this.folder = folder.toRealPath();
+        bash = new Bash((directory, words) -> execute(directory.getFileName().toString(), words), this.folder);
         Files.createDirectories(this.folder.resolve("backup"));
         for (String name : names) {
             Files.createDirectories(home(name).resolve("etc/argosy"));
             Files.createDirectories(home(name).resolve("var/lib/argosy"));
             ports.put(name, PortBlockReservation.take(1));
         }
-        bash = new Bash((directory, words) -> execute(directory.getFileName().toString(), words), this.folder);
     }
 
     boolean has(String machine) {
@@ -175,6 +176,7 @@ final class Machines implements AutoCloseable {
                 "--config=" + translatedFile(machine, unit.replace("argosy-broker@", "broker-") + ".yaml"),
                 "--self=" + machine.charAt(machine.length() - 1),
                 "--backup.interval=200ms",
+                "--raft.segmentSize=8MiB",
                 "--raft.electionMin=2s",
                 "--raft.electionMax=4s");
     }
@@ -186,9 +188,8 @@ final class Machines implements AutoCloseable {
         arguments.add("--base-port=" + port(machine, 8081));
         Process dev = start(machine, "dev", arguments);
         Path log = folder.resolve(machine + "-dev.log");
-        while (dev.isAlive() && !Files.readString(log).contains("Argosy is ready")) {
-            BackupGuidesTest.pauseBetweenPolls();
-        }
+        await().atMost(BackupGuidesTest.PATIENCE)
+                .until(() -> !dev.isAlive() || Files.readString(log).contains("Argosy is ready"));
         return new Outcome(dev.isAlive() ? 0 : 1, Files.readString(log), "");
     }
 
@@ -201,6 +202,9 @@ final class Machines implements AutoCloseable {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
+                "-XX:+UnlockDiagnosticVMOptions",
+                "-XX:-BytecodeVerificationRemote",
+                "-Dkeystore.pkcs12.keyPbeIterationCount=1",
                 "-Xmx768m",
                 "-Djava.io.tmpdir=" + home(machine),
                 "-cp",

@@ -1,5 +1,6 @@
 package io.argosy.guides;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.client.ArgosyClient;
@@ -22,7 +23,7 @@ import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 
 /** Compiles and runs Java blocks: whole programs, a few lines as part of a {@link Snippet}, or tests. */
-final class Programs {
+final class Programs implements AutoCloseable {
 
     private static final Pattern WHOLE = Pattern.compile("public class (\\w+)");
 
@@ -59,6 +60,10 @@ final class Programs {
 
     private final String endpoints;
     private final Path folder;
+    private final JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
+
+    /** Shared by all blocks, so that the jars on the class path are indexed only once. */
+    private final StandardJavaFileManager files = compiler.getStandardFileManager(null, null, UTF_8);
 
     Programs(String endpoints, Path folder) {
         this.endpoints = endpoints;
@@ -125,22 +130,24 @@ final class Programs {
         }
     }
 
-    private static void compile(Path source, Page.Block block) throws IOException {
-        JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
+    private void compile(Path source, Page.Block block) {
         StringWriter told = new StringWriter();
-        try (StandardJavaFileManager files = compiler.getStandardFileManager(null, null, null)) {
-            List<String> options = List.of(
-                    "-proc:none",
-                    RUNS_TESTS ? "-implicit:class" : "-implicit:none",
-                    "-sourcepath",
-                    TEST_KIT.toString(),
-                    "-d",
-                    source.getParent().toString(),
-                    "-cp",
-                    System.getProperty("java.class.path"));
-            boolean compiled = compiler.getTask(told, files, null, options, null, files.getJavaFileObjects(source))
-                    .call();
-            assertThat(compiled).as("%s: %s", block.where(), told).isTrue();
-        }
+        List<String> options = List.of(
+                "-proc:none",
+                RUNS_TESTS ? "-implicit:class" : "-implicit:none",
+                "-sourcepath",
+                TEST_KIT.toString(),
+                "-d",
+                source.getParent().toString(),
+                "-cp",
+                System.getProperty("java.class.path"));
+        boolean compiled = compiler.getTask(told, files, null, options, null, files.getJavaFileObjects(source))
+                .call();
+        assertThat(compiled).as("%s: %s", block.where(), told).isTrue();
+    }
+
+    @Override
+    public void close() throws IOException {
+        files.close();
     }
 }

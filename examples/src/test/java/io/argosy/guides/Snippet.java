@@ -7,6 +7,7 @@ import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SimpleConsumer;
+import io.argosy.examples.ExamplesCluster;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -27,12 +28,12 @@ public abstract class Snippet implements AutoCloseable {
     protected volatile boolean running = true;
 
     protected Snippet(String endpoints) {
-        client = ArgosyClient.builder().endpoints(endpoints).build();
+        client = ExamplesCluster.client(endpoints);
         producer = client.producer().build();
         producer.send(Message.of("purchases", "a lamp".getBytes(UTF_8)));
         try (SimpleConsumer consumer =
                 client.simpleConsumer("billing").subscribe("purchases").build()) {
-            order = consumer.receive(1, Duration.ofSeconds(30)).get(0);
+            order = consumer.receive(1, Duration.ofMinutes(5)).get(0);
         }
     }
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.argosy.wire.testing.Host;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -215,6 +216,7 @@ final class ReleaseScriptsTest {
 
     /** Runs a command without the release settings and the Git configuration of the user who runs the tests. */
     private Result run(Path workingDirectory, List<String> command) throws Exception {
+        Host.assumeLinux("the GNU tools that the release scripts use");
         ProcessBuilder builder =
                 new ProcessBuilder(command).directory(workingDirectory.toFile()).redirectErrorStream(true);
         builder.environment().keySet().removeIf(name -> name.startsWith("ARGOSY_") || name.startsWith("GIT_"));
