@@ -10,7 +10,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -19,8 +18,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 final class ArgosyMetricsTest {
-
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     private final MeterRegistry registry = new SimpleMeterRegistry();
     private FakeCluster cluster;
@@ -91,7 +88,7 @@ final class ArgosyMetricsTest {
         assertThat(gauge("argosy.client.buffered")).isGreaterThanOrEqualTo(1000);
         cluster.resume(1);
         held.join();
-        await().atMost(PATIENCE).until(() -> gauge("argosy.client.buffered") == 0);
+        await().until(() -> gauge("argosy.client.buffered") == 0);
     }
 
     @Test
@@ -108,12 +105,12 @@ final class ArgosyMetricsTest {
         new ArgosyMetrics(client, Tags.of("cluster", "east")).bindTo(registry);
 
         cluster.publish("t", "slow");
-        await().atMost(PATIENCE).until(() -> gauge("argosy.client.cached") >= 1);
+        await().until(() -> gauge("argosy.client.cached") >= 1);
         mayEnd.complete(true);
         cluster.publish("t", "throws");
         cluster.publish("t", "fails");
 
-        await().atMost(PATIENCE).ignoreExceptions().until(() -> calls("success") == 1 && calls("failure") >= 2);
+        await().ignoreExceptions().until(() -> calls("success") == 1 && calls("failure") >= 2);
     }
 
     private long calls(String outcome) {

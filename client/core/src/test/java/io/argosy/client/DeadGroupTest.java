@@ -70,9 +70,7 @@ final class DeadGroupTest {
     @BeforeEach
     void connect() {
         cluster.topic("t", 4);
-        client = ArgosyClient.builder()
-                .endpoints("g1-1;g2-1")
-                .surroundings(new ClientEnvironment(time, network, new Random(2)))
+        client = SimulatedClients.builder("g1-1;g2-1", new ClientEnvironment(time, network, new Random(2)))
                 .build();
         time.await(client.link().route("t", Duration.ofSeconds(5)));
         producer = client.producer().buffer(1 << 20, Duration.ZERO).build();

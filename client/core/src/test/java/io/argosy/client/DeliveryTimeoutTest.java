@@ -80,9 +80,7 @@ final class DeliveryTimeoutTest {
 
     private ArgosyClient connect() {
         cluster.topic("t", 1);
-        ArgosyClient client = ArgosyClient.builder()
-                .endpoints("g1-1")
-                .surroundings(new ClientEnvironment(time, network, new Random(2)))
+        ArgosyClient client = SimulatedClients.builder("g1-1", new ClientEnvironment(time, network, new Random(2)))
                 .build();
         time.await(client.link().route("t", Duration.ofSeconds(5)));
         return client;

@@ -233,10 +233,11 @@ final class FakeCluster implements AutoCloseable {
 
     /** Builds a client that repeats no call only because the machine is slow: tests count what arrives. */
     static ArgosyClient patientClient(String endpoints) {
-        return ArgosyClient.builder()
-                .endpoints(endpoints)
-                .requestTimeout(Duration.ofSeconds(30))
-                .build();
+        return clientBuilder(endpoints).build();
+    }
+
+    static ArgosyClient.Builder clientBuilder(String endpoints) {
+        return ArgosyClient.builder().endpoints(endpoints).requestTimeout(Duration.ofSeconds(60));
     }
 
     String allEndpoints() {

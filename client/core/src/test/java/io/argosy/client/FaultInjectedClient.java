@@ -105,10 +105,8 @@ final class FaultInjectedClient {
         cluster.topic(TOPIC, QUEUES);
         cluster.topic("idle", 1);
         this.deliveryTimeout = Duration.ofSeconds(5 + random.nextInt(25));
-        this.client = ArgosyClient.builder()
-                .endpoints("g1-1;g1-2;g1-3")
+        this.client = SimulatedClients.builder("g1-1;g1-2;g1-3", new ClientEnvironment(time, network, random))
                 .clock(() -> Instant.ofEpochSecond(1_000_000_000, time.nanoTime()))
-                .surroundings(new ClientEnvironment(time, network, random))
                 .build();
         time.await(client.link().route(TOPIC, Duration.ofSeconds(10)));
         this.producer = client.producer()

@@ -27,9 +27,7 @@ final class FewerQueuesTest {
     @BeforeEach
     void replaceTheTopic() {
         cluster.topic("t", 8);
-        client = ArgosyClient.builder()
-                .endpoints("g1-1")
-                .surroundings(new ClientEnvironment(time, network, new Random(2)))
+        client = SimulatedClients.builder("g1-1", new ClientEnvironment(time, network, new Random(2)))
                 .build();
         time.await(client.link().route("t", PATIENCE));
         producer = client.producer().build();

@@ -33,10 +33,8 @@ class ManyQueuesTest {
         SimulatedCluster cluster = new SimulatedCluster(network);
         SimulatedGroup group = cluster.group("g1", 3);
         cluster.topic("t", QUEUES);
-        ArgosyClient client = ArgosyClient.builder()
-                .endpoints("g1-1;g1-2;g1-3")
+        ArgosyClient client = SimulatedClients.builder("g1-1;g1-2;g1-3", new ClientEnvironment(time, network, random))
                 .clock(() -> Instant.ofEpochSecond(1_000_000_000, time.nanoTime()))
-                .surroundings(new ClientEnvironment(time, network, random))
                 .build();
         time.await(client.link().route("t", Duration.ofSeconds(10)));
         Producer producer = client.producer().inFlight(2, 4 << 20).build();

@@ -106,10 +106,9 @@ final class OrderingUnderFaultsTest {
                 time.after(random.nextInt(500_000_000), () -> spread(3));
             }
             deliveryTimeout = Duration.ofSeconds(5 + random.nextInt(100));
-            ArgosyClient client = ArgosyClient.builder()
-                    .endpoints("g1-1;g1-2;g1-3")
+            ArgosyClient client = SimulatedClients.builder(
+                            "g1-1;g1-2;g1-3", new ClientEnvironment(time, network, random))
                     .clock(() -> Instant.ofEpochSecond(1_000_000_000, time.nanoTime()))
-                    .surroundings(new ClientEnvironment(time, network, random))
                     .build();
             time.await(client.link().route("steps", Duration.ofSeconds(10)));
             producer = client.producer()

@@ -55,10 +55,8 @@ final class PendingMessageBatchesTest {
                     return built;
                 }));
         cluster.topic("t", 1);
-        ArgosyClient client = ArgosyClient.builder()
-                .endpoints("g1-1;g1-2;g1-3")
+        ArgosyClient client = SimulatedClients.builder("g1-1;g1-2;g1-3", new ClientEnvironment(time, network, random))
                 .clock(() -> NOW)
-                .surroundings(new ClientEnvironment(time, network, random))
                 .build();
         time.await(client.link().route("t", Duration.ofSeconds(10)));
         producer = client.producer().buffer(64 << 20, Duration.ZERO).build();

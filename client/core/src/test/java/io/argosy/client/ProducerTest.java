@@ -454,8 +454,7 @@ final class ProducerTest {
     void aFrozenLeaderIsLeftOnceAnotherReplicaLeads() throws Exception {
         CountDownLatch thawed = new CountDownLatch(1);
         CountDownLatch frozen = new CountDownLatch(1);
-        try (ArgosyClient patient = ArgosyClient.builder()
-                        .endpoints(cluster.endpoints())
+        try (ArgosyClient patient = FakeCluster.clientBuilder(cluster.endpoints())
                         .requestTimeout(Duration.ofMinutes(5))
                         .build();
                 Producer producer = patient.producer()
@@ -615,18 +614,18 @@ final class ProducerTest {
             deaf.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
             String address = "127.0.0.1:" + deaf.getLocalPort();
 
-            assertNotReachable(ArgosyClient.builder().endpoints(address), "no process listens at " + address);
+            assertNotReachable(FakeCluster.clientBuilder(address), "no process listens at " + address);
         }
     }
 
     @Test
     void unknownHostNameIsExplained() {
-        assertNotReachable(ArgosyClient.builder().endpoints("no-such-host.invalid:8081"), "cannot be resolved");
+        assertNotReachable(FakeCluster.clientBuilder("no-such-host.invalid:8081"), "cannot be resolved");
     }
 
     @Test
     void tlsToAPlaintextPortIsExplained() {
-        assertNotReachable(ArgosyClient.builder().endpoints(cluster.endpoints()).tls(true), "TLS");
+        assertNotReachable(FakeCluster.clientBuilder(cluster.endpoints()).tls(true), "TLS");
     }
 
     /** On a slow machine the time of the first sends is over before the reason is known. */

@@ -33,9 +33,7 @@ final class PushConsumerSimulationTest {
     @BeforeEach
     void connect() {
         cluster.topic("t", 1);
-        client = ArgosyClient.builder()
-                .endpoints("g1-1;g1-2;g1-3")
-                .surroundings(new ClientEnvironment(time, network, new Random(2)))
+        client = SimulatedClients.builder("g1-1;g1-2;g1-3", new ClientEnvironment(time, network, new Random(2)))
                 .build();
         time.await(client.link().route("t", Duration.ofSeconds(5)));
     }

@@ -45,9 +45,7 @@ final class SharedTopicsTest {
 
     private ArgosyClient client() {
         cluster.topic("t", 4);
-        return ArgosyClient.builder()
-                .endpoints("g1-1")
-                .surroundings(new ClientEnvironment(time, network, new Random(2)))
+        return SimulatedClients.builder("g1-1", new ClientEnvironment(time, network, new Random(2)))
                 .build();
     }
 

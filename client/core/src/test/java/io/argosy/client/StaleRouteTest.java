@@ -71,9 +71,7 @@ final class StaleRouteTest {
     }
 
     private ArgosyClient newClient() {
-        ArgosyClient fresh = ArgosyClient.builder()
-                .endpoints("g1-1")
-                .surroundings(new ClientEnvironment(time, network, random))
+        ArgosyClient fresh = SimulatedClients.builder("g1-1", new ClientEnvironment(time, network, random))
                 .build();
         time.await(fresh.link().route("t", Duration.ofSeconds(5)));
         time.pass(Duration.ofSeconds(1));

@@ -66,10 +66,7 @@ final class WithoutZstdTest {
     public static final class Sending implements Consumer<String> {
         @Override
         public void accept(String endpoints) {
-            try (ArgosyClient client = ArgosyClient.builder()
-                    .endpoints(endpoints)
-                    .requestTimeout(Duration.ofSeconds(30))
-                    .build()) {
+            try (ArgosyClient client = FakeCluster.patientClient(endpoints)) {
                 send(client, Compression.NONE);
                 assertThatThrownBy(() -> send(client, Compression.ZSTD))
                         .isInstanceOf(ArgosyException.Refused.class)
@@ -89,10 +86,7 @@ final class WithoutZstdTest {
         @Override
         public void accept(String endpoints) {
             QueueRef queue = new QueueRef("t", "g1", 0);
-            try (ArgosyClient client = ArgosyClient.builder()
-                            .endpoints(endpoints)
-                            .requestTimeout(Duration.ofSeconds(30))
-                            .build();
+            try (ArgosyClient client = FakeCluster.patientClient(endpoints);
                     PullConsumer consumer = client.pullConsumer("g").build()) {
                 consumer.assign(queue, 0);
 

@@ -33,7 +33,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** What a test can do with its cluster. */
@@ -47,25 +46,24 @@ final class ArgosyClusterTest {
 
     private final ArgosyCluster cluster;
 
-    @SuppressWarnings("NullAway.Init") // Set before each test.
-    private Producer producer;
+    private final ArgosyClient client;
+    private final Producer producer;
 
     ArgosyClusterTest(ArgosyCluster cluster) {
         this.cluster = cluster;
-    }
-
-    @BeforeEach
-    void openProducer(ArgosyClient client) {
+        client = cluster.client().requestTimeout(PATIENCE).build();
         producer = client.producer().deliveryTimeout(PATIENCE.multipliedBy(2)).build();
     }
 
     @AfterEach
-    void startTheDead() {
-        cluster.replicas().dead().forEach(cluster::start);
+    void restartReplicasAndCloseClient() {
+        try (client) {
+            cluster.replicas().dead().forEach(cluster::start);
+        }
     }
 
     @Test
-    void aLeaseOfAnHourAndARetryAfterTenMinutesEndAtOnce(ArgosyClient client) {
+    void aLeaseOfAnHourAndARetryAfterTenMinutesEndAtOnce() {
         producer.send(message("leased", "one"));
         SimpleConsumer consumer = client.simpleConsumer("leasing")
                 .subscribe("leased")
@@ -87,7 +85,7 @@ final class ArgosyClusterTest {
     }
 
     @Test
-    void failedMessageIsRedeliveredAfterTheRetryDelayOfItsGroup(ArgosyClient client) {
+    void failedMessageIsRedeliveredAfterTheRetryDelayOfItsGroup() {
         client.admin().createGroup("retrying", new GroupOptions().delays(TEN_MINUTES));
         producer.send(message("retried", "one"));
         List<Instant> attempts = new CopyOnWriteArrayList<>();
@@ -110,7 +108,7 @@ final class ArgosyClusterTest {
     }
 
     @Test
-    void aPushConsumerStaysConnectedAndKeepsWhatItWorksOn(ArgosyClient client) throws InterruptedException {
+    void aPushConsumerStaysConnectedAndKeepsWhatItWorksOn() throws InterruptedException {
         producer.send(message("pushed", "slow"));
         BlockingQueue<String> heard = new LinkedBlockingQueue<>();
         CountDownLatch done = new CountDownLatch(1);
@@ -137,19 +135,19 @@ final class ArgosyClusterTest {
 
         assertThat(heard.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isEqualTo("next 1");
         done.countDown();
-        patiently().until(() -> pushing(client).lag() == 0);
+        patiently().until(() -> pushing().lag() == 0);
         patiently()
                 .untilAsserted(
-                        () -> assertThat(pushing(client).consumers()).hasSize(1).isEqualTo(consumers));
+                        () -> assertThat(pushing().consumers()).hasSize(1).isEqualTo(consumers));
         assertThat(heard).isEmpty();
     }
 
-    private static GroupDescription pushing(ArgosyClient client) {
+    private GroupDescription pushing() {
         return client.admin().describeGroup("pushing").orElseThrow();
     }
 
     @Test
-    void aProducerIsAskedAboutItsOpenTransactionEachTimeThatTimePasses(ArgosyClient client) {
+    void aProducerIsAskedAboutItsOpenTransactionEachTimeThatTimePasses() {
         cluster.createTopic("checked", TopicOptions.Type.NORMAL);
         List<Instant> checks = new CopyOnWriteArrayList<>();
         Producer asked = client.producer()
@@ -173,7 +171,7 @@ final class ArgosyClusterTest {
     }
 
     @Test
-    void messagesPastTheirRetentionAreGoneAtOnceAndDelayedOnesBeginTheirsWhenTheyAreDue(ArgosyClient client) {
+    void messagesPastTheirRetentionAreGoneAtOnceAndDelayedOnesBeginTheirsWhenTheyAreDue() {
         client.admin().createTopic("brief", new TopicOptions().retention(HOUR));
         producer.send(message("brief", "brief"));
         producer.send(message("kept", "old"));
@@ -190,7 +188,7 @@ final class ArgosyClusterTest {
     }
 
     @Test
-    void bodiesComeOldestFirstAndLeaveNoGroup(ArgosyClient client) {
+    void bodiesComeOldestFirstAndLeaveNoGroup() {
         List<String> sent = List.of("订单", "b", "c", "d", "e");
         for (String body : sent) {
             producer.send(Message.builder("spread", body.getBytes(UTF_8))
@@ -242,7 +240,7 @@ final class ArgosyClusterTest {
 
     /** A leader that did not know the group would give its queues to a second reader, too. */
     @Test
-    void aGroupThatSharesQueuesIsKnownBeforeItCommits(ArgosyClient client) {
+    void aGroupThatSharesQueuesIsKnownBeforeItCommits() {
         producer.send(message("shared", "one"));
         PullConsumer consumer = client.pullConsumer("sharing").build();
         consumer.subscribe("shared");
@@ -308,7 +306,7 @@ final class ArgosyClusterTest {
     }
 
     private static ConditionFactory patiently() {
-        return await().atMost(PATIENCE).pollDelay(Duration.ZERO);
+        return await().pollDelay(Duration.ZERO);
     }
 
     private static Message message(String topic, String body) {

@@ -213,7 +213,7 @@ final class ArgosyExtensionTest {
         try (ports;
                 used;
                 ArgosyClient client =
-                        ArgosyClient.builder().endpoints(used.endpoints()).build()) {
+                        used.client().requestTimeout(Duration.ofSeconds(60)).build()) {
             Producer producer = client.producer().build();
             PushConsumer unused = client.pushConsumer("kept")
                     .subscribe("kept")
@@ -245,23 +245,20 @@ final class ArgosyExtensionTest {
         crc.update(unknown);
         EmbeddedBrokerGroup replicas = cluster.replicas();
         // A leader that is deposed drops it, and one that has broken is refused.
-        await().atMost(Duration.ofMinutes(1))
-                .ignoreException(IllegalStateException.class)
-                .until(() -> {
-                    if (cluster.isDirty()) {
-                        return true;
-                    }
-                    replicas.broker(replicas.leader())
-                            .node()
-                            .propose(ByteBuffer.wrap(unknown), (int) crc.getValue(), result -> {});
-                    return false;
-                });
+        await().ignoreException(IllegalStateException.class).until(() -> {
+            if (cluster.isDirty()) {
+                return true;
+            }
+            replicas.broker(replicas.leader())
+                    .node()
+                    .propose(ByteBuffer.wrap(unknown), (int) crc.getValue(), result -> {});
+            return false;
+        });
     }
 
     private static void assertNothingIsLeft(Set<Thread> before) {
         CLUSTERS.values().forEach(cluster -> assertThat(cluster.folder()).doesNotExist());
-        await().atMost(Duration.ofMinutes(1))
-                .pollInSameThread()
+        await().pollInSameThread()
                 .untilAsserted(() -> assertThat(Thread.getAllStackTraces().keySet())
                         .filteredOn(thread -> !before.contains(thread))
                         .extracting(Thread::getName)

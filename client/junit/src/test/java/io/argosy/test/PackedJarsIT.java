@@ -13,6 +13,7 @@ import java.io.InputStream;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
@@ -77,7 +78,10 @@ final class PackedJarsIT {
     @EnumSource(Compression.class)
     void eachCompressionGoesThroughTls(Compression how, ArgosyCluster cluster) {
         String body = "again and again ".repeat(100);
-        try (ArgosyClient client = cluster.client().tlsToAnybody().build();
+        try (ArgosyClient client = cluster.client()
+                        .requestTimeout(Duration.ofSeconds(60))
+                        .tlsToAnybody()
+                        .build();
                 Producer producer = client.producer().compression(how).build()) {
             producer.send(Message.of("packed-" + how, body.getBytes(UTF_8)));
         }

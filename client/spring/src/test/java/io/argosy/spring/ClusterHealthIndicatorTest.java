@@ -7,9 +7,6 @@ import io.argosy.client.ClusterDescription;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Replica;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -47,15 +44,12 @@ final class ClusterHealthIndicatorTest {
 
     @Test
     void withoutAnAnswerItIsDownAndSaysWhy() throws IOException {
-        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                ArgosyClient client = ArgosyClient.builder()
-                        .endpoints("127.0.0.1:" + silent.getLocalPort())
-                        .requestTimeout(Duration.ofMillis(50))
-                        .build()) {
+        try (UnresponsiveServer server = new UnresponsiveServer();
+                ArgosyClient client = server.client()) {
             Health health = new ClusterHealthIndicator(client::describeCluster).health();
 
             assertThat(health.getStatus()).isEqualTo(Status.DOWN);
-            assertThat(health.getDetails().toString()).contains("127.0.0.1:" + silent.getLocalPort());
+            assertThat(health.getDetails().toString()).contains(server.endpoints());
         }
     }
 }

@@ -7,8 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Producer;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.messaging.converter.StringMessageConverter;
@@ -34,10 +32,8 @@ final class JsonPayloadsTest {
     }
 
     private String bodyOf(Object payload) throws IOException {
-        try (ServerSocket unresponsive = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                ArgosyClient client = ArgosyClient.builder()
-                        .endpoints("127.0.0.1:" + unresponsive.getLocalPort())
-                        .build();
+        try (UnresponsiveServer server = new UnresponsiveServer();
+                ArgosyClient client = server.client();
                 Producer producer = client.producer().build()) {
             return UTF_8.decode(new ArgosyTemplate(producer, converters)
                             .message("orders", payload)

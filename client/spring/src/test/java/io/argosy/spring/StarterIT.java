@@ -38,7 +38,7 @@ import org.springframework.test.context.MergedContextConfiguration;
         classes = Shop.class,
         properties = {
             "shop.topic=orders",
-            "argosy.request-timeout=20s",
+            "argosy.request-timeout=60s",
             "argosy.producer.transaction-topics=payments",
             "spring.main.banner-mode=off"
         })
@@ -47,7 +47,7 @@ final class StarterIT {
 
     private static final ApplicationContextRunner SMALL = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(ArgosyAutoConfiguration.class))
-            .withPropertyValues("argosy.request-timeout=20s");
+            .withPropertyValues("argosy.request-timeout=60s");
 
     private final ApplicationContext shop;
     private final Producer producer;

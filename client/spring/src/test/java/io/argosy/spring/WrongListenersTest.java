@@ -7,8 +7,6 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.PushConsumer;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -107,10 +105,8 @@ final class WrongListenersTest {
     }
 
     private List<PushConsumer.Builder> search() throws IOException {
-        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                ArgosyClient client = ArgosyClient.builder()
-                        .endpoints("127.0.0.1:" + silent.getLocalPort())
-                        .build()) {
+        try (UnresponsiveServer server = new UnresponsiveServer();
+                ArgosyClient client = server.client()) {
             return new ListenerMethodScanner(
                             beans, new StandardEnvironment(), client, new ArgosyProperties.Listener(true, 1, true))
                     .consumers();
