@@ -1,5 +1,6 @@
 package io.argosy.chaos;
 
+import java.util.stream.IntStream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -27,6 +28,12 @@ class DiskFullIT {
     private static final String TOPIC = "disk-full";
     private static final int BODY_BYTES = 64 << 10;
 
+/** The unread messages of this topic may not be deleted, so the log cannot be trimmed beyond them. */
+private static final String BLOCKING = "blocks-the-trim";
+
+/** 4 MiB, which is too much to be saved in the reserve pool, a tenth of the log. */
+private static final int BLOCKING_MESSAGES = 64;
+
     @AutoClose
     private static TestCluster cluster;
 
@@ -38,21 +45,27 @@ class DiskFullIT {
 
     @Test
     void fullLogRefusesMessagesWhileConsumersGoOnAndTakesThemAgainWhenThereIsRoom() {
-        List<String> acknowledged = new ArrayList<>();
-        try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(cluster.awaitLeader()), "full-sender")) {
-            Status refusal = sendUntilRefused(client, acknowledged);
+cluster.argosy("topic", "create", BLOCKING, "--queues", "1", "--when-full", "refuse");
+List<String> blocking = IntStream.range(0, BLOCKING_MESSAGES).mapToObj(i -> "B" + i).toList();
+List<String> acknowledged = new ArrayList<>();
+try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(cluster.awaitLeader()), "full-sender")) {
+// Only the messages that a consumer group has yet to read block the trim.
+assertThat(send(client, BLOCKING, "first").getCode()).isEqualTo(Code.OK);
+assertThat(consumeUpTo(BLOCKING, "first")).containsExactly("first");
+blocking.forEach(id -> assertThat(send(client, BLOCKING, id).getCode()).isEqualTo(Code.OK));
 
-            assertThat(refusal.getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
-            assertThat(refusal.getMessage()).contains("disk full");
-            // What is refused is not stored. The oldest messages make room meanwhile, perhaps between two reads.
-            List<String> stored = ids(client);
-            assertThat(last(stored)).isEqualTo(last(acknowledged));
-            assertThat(acknowledged).containsSubsequence(stored);
-            assertThat(acknowledged).containsSubsequence(consumeUpTo(last(acknowledged)));
+Status refusal = sendUntilRefused(client, acknowledged);
 
-            await().until(() -> send(client, "after").getCode() == Code.OK);
-        }
-    }
+assertThat(refusal.getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
+// The broker rejects sends at 90% of the limit. If that check is late, Raft rejects them at the limit.
+assertThat(refusal.getMessage()).containsAnyOf("log full", "disk full");
+await().untilAsserted(() -> assertThat(send(client, TOPIC, "rejected").getMessage()).contains("log full", "raft.maxBytes", BLOCKING));
+assertThat(ids(client)).isEqualTo(acknowledged);
+assertThat(consumeUpTo(TOPIC, last(acknowledged))).isEqualTo(acknowledged);
+
+assertThat(consumeUpTo(BLOCKING, last(blocking))).isEqualTo(blocking);
+await().until(() -> send(client, TOPIC, "after").getCode() == Code.OK);
+} }
 
     private static String last(List<String> ids) {
         return ids.get(ids.size() - 1);
@@ -60,7 +73,7 @@ class DiskFullIT {
 
     private static Status sendUntilRefused(RawGrpcClient client, List<String> acknowledged) {
         for (int i = 0; i < 3000; i++) {
-            Status status = send(client, "M" + i);
+            Status status = send(client, TOPIC, "M" + i);
             if (status.getCode() != Code.OK) {
                 return status;
             }
@@ -69,8 +82,8 @@ class DiskFullIT {
         throw new AssertionError("the log took " + acknowledged.size() + " messages and is not full");
     }
 
-    private static Status send(RawGrpcClient client, String id) {
-        SendMessageResponse answer = client.send(RawGrpcClient.message(TOPIC, id, "")
+    private static Status send(RawGrpcClient client, String topic, String id) {
+        SendMessageResponse answer = client.send(RawGrpcClient.message(topic, id, "")
                 .setBody(ByteString.copyFrom("x".repeat(BODY_BYTES), StandardCharsets.US_ASCII))
                 .build());
         return answer.getStatus();
@@ -82,11 +95,11 @@ class DiskFullIT {
                 .toList();
     }
 
-    private static List<String> consumeUpTo(String lastId) {
+    private static List<String> consumeUpTo(String topic, String lastId) {
         List<String> ids = new ArrayList<>();
         try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
-                SimpleConsumer consumer = client.simpleConsumer("disk-full-readers")
-                        .subscribe(TOPIC)
+                SimpleConsumer consumer = client.simpleConsumer(topic + "-readers")
+                        .subscribe(topic)
                         .build()) {
             while (ids.isEmpty() || !last(ids).equals(lastId)) {
                 List<ReceivedMessage> messages = consumer.receive(32, Duration.ofSeconds(60));
