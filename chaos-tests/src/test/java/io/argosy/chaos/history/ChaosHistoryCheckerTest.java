@@ -1,5 +1,8 @@
 package io.argosy.chaos.history;
 
+import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryMXBean;
+import io.argosy.wire.testing.LongRun;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
@@ -532,10 +535,11 @@ class ChaosHistoryCheckerTest {
         }
     }
 
-    /** Ten million operations: memory is what this JVM has for tests. */
+    /** A chaos run has a heap of 1 GiB for up to four million messages. */
     @Test
     void longRunsFitIntoMemory() {
-        int messages = 2_500_000;
+        int messages = LongRun.ENABLED ? 2_500_000 : 200_000;
+long bytesBefore = retainedBytes();
         Story story = new Story();
         for (int i = 0; i < messages; i++) {
             story.sent(i, ChaosMessageKind.ORDERED, i / 100)
@@ -546,7 +550,8 @@ class ChaosHistoryCheckerTest {
 
         ChaosHistoryChecker.Totals totals = story.history.finish(GROUPS, true);
 
-        assertThat(totals.stored()).isEqualTo(messages);
-        assertThat(story.history.anomalies().isEmpty()).isTrue();
-    }
+        assertThat((retainedBytes() - bytesBefore) / messages).as("bytes per message").isLessThan(200);
+assertThat(totals.stored()).isEqualTo(messages); assertThat(story.history.anomalies().isEmpty()).isTrue(); }
+
+private static long retainedBytes() { MemoryMXBean memory = ManagementFactory.getMemoryMXBean(); memory.gc(); return memory.getHeapMemoryUsage().getUsed(); }
 }
