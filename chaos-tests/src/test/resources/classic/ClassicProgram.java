@@ -49,9 +49,9 @@ public final class ClassicProgram {
 
     private final String servers;
     private final Map<String, DefaultMQProducer> producers = new HashMap<>();
-    private final List<Runnable> closing = new ArrayList<>();
+    private final List<DefaultMQPushConsumer> consumers = new ArrayList<>();
     private final List<Thread> loads = new ArrayList<>();
-    private Message last;
+    private final Map<String, Message> lastByGroup = new HashMap<>();
     private volatile boolean stopping;
 
     private ClassicProgram(String servers) {
@@ -127,8 +127,8 @@ public final class ClassicProgram {
     private void run(String command, String... words) throws Exception {
         switch (command) {
             case "send":
-                last = new Message(words[1], words[2], words[3], words[4].getBytes("UTF-8"));
-                sent(producer(words[0]).send(last));
+                lastByGroup.put(words[0], new Message(words[1], words[2], words[3], words[4].getBytes("UTF-8")));
+                sent(producer(words[0]).send(lastByGroup.get(words[0])));
                 return;
             case "full":
                 Message full = new Message(words[1], words[2], words[3], HexFormat.of().parseHex(words[4]));
@@ -138,7 +138,7 @@ public final class ClassicProgram {
                 sent(producer(words[0]).send(full));
                 return;
             case "again":
-                sent(producer(words[0]).send(last));
+                sent(producer(words[0]).send(lastByGroup.get(words[0])));
                 return;
             case "delayed":
                 Message delayed = new Message(words[1], words[3].getBytes("UTF-8"));
@@ -193,8 +193,14 @@ public final class ClassicProgram {
                 Message answer = producer(words[0]).request(message(words[1], words[2]), 10_000 + TIMEOUT_MILLIS);
                 say("answered", new String(answer.getBody(), "UTF-8"));
                 return;
+            case "leave":
+                consumers.stream()
+                        .filter(consumer -> consumer.getConsumerGroup().equals(words[0]))
+                        .forEach(DefaultMQPushConsumer::shutdown);
+                say("left");
+                return;
             case "close":
-                closing.forEach(Runnable::run);
+                consumers.forEach(DefaultMQPushConsumer::shutdown);
                 producers.values().forEach(DefaultMQProducer::shutdown);
                 say("closed");
                 return;
@@ -352,7 +358,7 @@ public final class ClassicProgram {
             });
         }
         consumer.start();
-        closing.add(consumer::shutdown);
+        consumers.add(consumer);
         say("consuming", group, topic);
     }
 

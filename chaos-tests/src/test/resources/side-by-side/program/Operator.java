@@ -23,6 +23,8 @@ final class Operator {
         DefaultMQProducer connection = new DefaultMQProducer("operator", credentials());
         connection.setNamesrvAddr(NAME_SERVER);
         connection.setClientIP("127.0.0.1");
+        // A heartbeat that times out closes the connection, which fails the requests of all scenarios.
+        connection.setMqClientApiTimeout((int) Wait.TIMEOUT_MILLIS);
         connection.start();
         api = connection.getDefaultMQProducerImpl().getmQClientFactory().getMQClientAPIImpl();
         // RocketMQ's broker opens its port before it has registered with the name server.

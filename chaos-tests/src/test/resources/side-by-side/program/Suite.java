@@ -39,7 +39,7 @@ public final class Suite {
             OperatorScenarios.class);
 
     /** More would make requests queue up on a busy machine, until the clients' fixed timeouts expire. */
-    private static final int CONCURRENT_SHORT_SCENARIOS = 10;
+    private static final int CONCURRENT_SHORT_SCENARIOS = Integer.getInteger("suite.concurrency");
 
     private Suite() {}
 

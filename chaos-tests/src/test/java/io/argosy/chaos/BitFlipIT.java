@@ -218,7 +218,7 @@ class BitFlipIT {
         }
     }
 
-    private static void flip(Path file, long position) throws IOException {
+    static void flip(Path file, long position) throws IOException {
         try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
             assertThat(position).as("%s is long enough", file).isLessThan(bytes.length());
             bytes.seek(position);

@@ -68,16 +68,7 @@ final class ClassicClient implements AutoCloseable {
     /** @param name of a class in {@code resources/classic} that reads commands as {@code ClassicProgram} does */
     static ClassicClient startProgram(String name, String version, String servers, String... properties) {
         Path program = PROGRAMS.computeIfAbsent(name + version, key -> compile(name, version));
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+UseSerialGC",
-                // Bytecode verification takes a tenth of the start, and would only check the client's libraries.
-                "-XX:+UnlockDiagnosticVMOptions",
-                "-XX:-BytecodeVerificationRemote",
-                "-Xmx128m",
-                "-cp",
-                program + ":" + libraries(version) + "/*"));
+        List<String> command = javaCommand("-Xmx128m", "-cp", program + ":" + libraries(version) + "/*");
         Arrays.stream(properties).forEach(property -> command.add("-D" + property));
         command.add("-Duser.home=" + TestCluster.required("argosy.work"));
         command.add(name);
@@ -102,14 +93,11 @@ final class ClassicClient implements AutoCloseable {
      */
     static String mqadmin(String servers, String accessKey, String secretKey, String... arguments) {
         Path home = Path.of(TestCluster.required("argosy.work")).resolve("mqadmin");
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-Drocketmq.home.dir=" + home,
+        List<String> command = javaCommand("-Drocketmq.home.dir=" + home,
                 "-Duser.home=" + home,
                 "-cp",
                 libraries("4.9.8") + "/*",
-                "org.apache.rocketmq.tools.command.MQAdminStartup"));
+                "org.apache.rocketmq.tools.command.MQAdminStartup");
         command.addAll(List.of(arguments));
         command.addAll(List.of("-n", servers));
         try {
@@ -123,7 +111,15 @@ final class ClassicClient implements AutoCloseable {
         return run(command);
     }
 
-    /** What the program printed until its end. */
+    private static List<String> javaCommand(String... arguments) {
+List<String> command = new ArrayList<>();
+command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+command.addAll(TestCluster.JVM_FLAGS);
+command.add("-Dcom.rocketmq.remoting.client.connect.timeout=" + TestCluster.REQUEST_TIMEOUT.toMillis());
+command.addAll(List.of(arguments));
+return command; }
+
+/** What the program printed until its end. */
     private static String run(List<String> command) {
         try {
             Process process =
@@ -261,11 +257,14 @@ final class ClassicClient implements AutoCloseable {
                 .toList();
     }
 
-    /**
-     * Sends a command and returns its response. All other lines remain for {@link #await}, because a consumer can print
+    /** Returns the bodies of all messages that the consumer group has received in this process. */
+List<String> bodies(String group) { return lines("got", group).stream().map(line -> line.words().get(2)).toList(); }
+
+/**
+ * Sends a command and returns its response. All other lines remain for {@link #await}, because a consumer can print
      * a message before the producer prints the response to the send.
      */
-    List<String> ask(String answer, String... words) {
+    synchronized List<String> ask(String answer, String... words) {
         tell(words);
         List<List<String>> others = new ArrayList<>();
         List<String> line =

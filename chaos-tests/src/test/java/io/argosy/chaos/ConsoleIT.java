@@ -35,7 +35,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A real browser on every page of the console, while the leader is killed. */
 @ExtendWith(SharedCluster.class)
-@LongRun
 class ConsoleIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -100,7 +99,8 @@ class ConsoleIT {
                         cluster.endpoints(),
                         "ARGOSY_SECRET_FILE",
                         cluster.folder().resolve("cluster.secret").toString()));
-        console = builder.start();
+        builder.environment().put("JAVA_OPTS", String.join(" ", TestCluster.JVM_FLAGS));
+console = builder.start();
         BufferedReader said =
                 new BufferedReader(new InputStreamReader(console.getInputStream(), StandardCharsets.UTF_8));
         address = Optional.ofNullable(said.readLine())
@@ -179,7 +179,17 @@ class ConsoleIT {
     }
 
     @Test
-    void everyPageShowsWhatThereIsAndTakesTextForText() throws Exception {
+void theOverviewAndATopicAreShownWithoutAScriptError() throws Exception {
+assertThat(show("")).isNotBlank().doesNotContain("undefined", "NaN", "[object");
+show("topics");
+browser.await("document.querySelector('main').textContent.includes('" + LONG + "')");
+show("topics/-looks");
+browser.await("document.querySelector('main').textContent.includes('-reads')");
+
+assertThat(browser.errors()).isEmpty();
+}
+
+@Test @LongRun void everyPageShowsWhatThereIsAndTakesTextForText() throws Exception {
         for (String page : pages()) {
             String text = show(page);
 
@@ -214,7 +224,7 @@ class ConsoleIT {
         assertThat(browser.errors()).isEmpty();
     }
 
-    @Test
+    @Test @LongRun
     void timesAreShownAndTypedInTheZoneOfTheReader() throws Exception {
         browser.await("import('./session.js').then(session => session.call('messages?topic=-looks'))"
                 + ".then(answer => !!(window.stored = answer.messages?.[0]?.storedAt))");
@@ -255,7 +265,7 @@ class ConsoleIT {
         }
     }
 
-    @Test
+    @Test @LongRun
     void theSearchSaysWhatIsKnownAndNoMore() throws Exception {
         String found = showWith("messages?key=k", """
                 user: 'clerk', topic: '', whole: true, messages: [{ outcomes: [] }, { waits: true, parked: true },
@@ -272,7 +282,7 @@ class ConsoleIT {
                 .doesNotContain("not read yet");
     }
 
-    @Test
+    @Test @LongRun
     void theBackupPageShowsPeriodsGapsAndErrorsOrHowToEnableTheBackup() throws Exception {
         assertThat(show("backup")).contains("has no backup", "backup.url", "argosy backup enable --broker-group g1");
 
@@ -304,7 +314,7 @@ class ConsoleIT {
         assertThat(badlyShown).isEmpty();
     }
 
-    @Test
+    @Test @LongRun
     void timesInTheTextsOfUsersStayAsTheyAre() throws Exception {
         String typed = "2026-01-31T12:00:00Z";
 
@@ -320,7 +330,7 @@ class ConsoleIT {
         assertThat(List.of(life, trouble)).allSatisfy(text -> assertThat(text).contains(typed, "05:45:30"));
     }
 
-    @Test
+    @Test @LongRun
     void aChartIsAsWideAsTheTimeThatWasMeasured() throws Exception {
         String topics = showWith("topics", """
                 all: 2, from: 0, items: [1, 30].map(steps => ({ name: 't', retentionMillis: 1, brokerGroups: [],
@@ -335,7 +345,7 @@ class ConsoleIT {
                 .isEqualTo("1,30");
     }
 
-    @Test
+    @Test @LongRun
     void jsonBodiesAreIndentedWithoutChangingAnyToken() throws Exception {
         showWith("messages/1", """
                 life: { messageId: '1', keys: [], properties: {}, outcomes: [], events: [], whole: true, bornAt: '2026-02-01T00:00:00Z',
@@ -363,7 +373,7 @@ class ConsoleIT {
                 """)).as("shown as they are").isEqualTo("true");
     }
 
-    @Test
+    @Test @LongRun
     void aTimeRangeLimitsTheMessages() throws Exception {
         show("messages?topic=-looks");
 
@@ -376,7 +386,7 @@ class ConsoleIT {
         assertThat(show("messages?topic=-looks&from=1h&until=2999-01-01")).contains("first");
     }
 
-    @Test
+    @Test @LongRun
     void aLiveTailShowsANewMessageWithoutAReload() throws Exception {
         show("messages?topic=" + LONG);
         browser.evaluate("document.querySelector('main .acts a').click()");
@@ -396,7 +406,7 @@ class ConsoleIT {
                 .containsAnyOf("\"exitCode\":0", "\"running\":true");
     }
 
-    @Test
+    @Test @LongRun
     void theLagChartFollowsTheMeasurementsAndTheRatesSayWhatTheyCount() throws Exception {
         String text = showWith("groups/g", """
                 group: { clients: ['c'], attempts: 3 }, members: { c: 7.6 }, reasons: [], stepMillis: 6e4,
@@ -414,7 +424,7 @@ class ConsoleIT {
                 .isEqualTo("true,true,true");
     }
 
-    @Test
+    @Test @LongRun
     void oneDeadLetterMessageIsRedrivenToItsOwnConsumerGroup() throws Exception {
         runInConsole("'topic', 'create', '--queues', '1', 'redriven-once'");
         runInConsole("'produce', '-m', 'stays', 'redriven-once'");
@@ -438,7 +448,7 @@ class ConsoleIT {
                 .isEqualTo("returns,returns,stays");
     }
 
-    @Test
+    @Test @LongRun
     void theMenuOfAPhoneHasTheMarkOfTheWorstTrouble() throws Exception {
         showWith("transactions", """
                 list: {}, marks: { dead: { count: 2, kind: 'late' }, cluster: { count: 1, kind: 'wrong' } }
@@ -448,7 +458,7 @@ class ConsoleIT {
                 .isEqualTo("3");
     }
 
-    @Test
+    @Test @LongRun
     void aDeletedTopicComesBackWithAButton() throws Exception {
         await().atMost(PATIENCE)
                 .until(() -> cluster.argosyResult("raft", "features", "--raise").exitCode() == 0);
@@ -466,7 +476,7 @@ class ConsoleIT {
         cluster.argosy("topic", "delete", "mistake", "--for-good", "--yes");
     }
 
-    @Test
+    @Test @LongRun
     void chinesePagesHaveNoEnglishSentences() throws Exception {
         browser.evaluate("import('./components.js').then(ui => ui.setPreference('lang', 'zh'))");
         try {
@@ -483,7 +493,7 @@ class ConsoleIT {
         }
     }
 
-    @Test
+    @Test @LongRun
     void aTabKeepsTheTokenToItself() throws Exception {
         browser.open("about:blank");
         browser.open(address.replaceFirst("\\?.*", "#/topics"));
@@ -494,7 +504,7 @@ class ConsoleIT {
                 .isEqualTo(address.replaceFirst(".*token=", ""));
     }
 
-    @Test
+    @Test @LongRun
     void withAccessControlAUserLogsInAndSeesWhatItMay() throws Exception {
         await().atMost(PATIENCE)
                 .until(() -> cluster.argosyResult("raft", "features", "--raise").exitCode() == 0);
@@ -598,7 +608,7 @@ class ConsoleIT {
                 == 200;
     }
 
-    @Test
+    @Test @LongRun
     void pagesStayWhileTheLeaderIsKilledAndTellWhoLeadsNext() throws Exception {
         int killed = cluster.awaitLeader();
         show("cluster");
@@ -616,7 +626,7 @@ class ConsoleIT {
         assertThat(browser.errors()).isEmpty();
     }
 
-    @Test
+    @Test @LongRun
     void aPersonSendsADeadLetterBackAndSeesTheCommand() throws Exception {
         String text = show("dead/-reads");
         assertThat(text).contains("moved by an operator");

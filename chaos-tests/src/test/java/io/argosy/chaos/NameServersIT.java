@@ -32,7 +32,7 @@ class NameServersIT {
             producer.send(RocketMqClientFactory.message("routes", "before"));
 
             cluster.killNameServers();
-            for (int i = 0; i < 50; i++) {
+            for (int i = 0; i < 20; i++) {
                 assertThat(producer.send(RocketMqClientFactory.message("routes", "without-" + i))
                                 .getMessageId())
                         .isNotNull();

@@ -29,8 +29,7 @@ class PackageIT {
         Host.assumeLinux("scripts/package.sh, which uses GNU tools");
         RunDirectoryCleaner.delete(FOLDER);
         Files.createDirectories(FOLDER);
-        Ended laidOut = run(
-                Map.of(),
+        Ended laidOut = run(Map.of("JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1"),
                 Path.of(System.getProperty("argosy.home"), "scripts", "package.sh")
                         .toString(),
                 "--platforms",
@@ -156,7 +155,8 @@ class PackageIT {
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().remove("ARGOSY_SECRET_FILE");
         builder.environment().put("ARGOSY_PROFILE", "none");
-        builder.environment().putAll(environment);
+        builder.environment().put("JAVA_OPTS", String.join(" ", TestCluster.JVM_FLAGS));
+builder.environment().putAll(environment);
         Process process = builder.start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         return new Ended(process.waitFor(), output);

@@ -1,5 +1,6 @@
 package io.argosy.chaos;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -38,142 +39,136 @@ class RemotingClientsIT {
 
     private static TestCluster cluster;
 
-    @BeforeAll
-    static void useCluster(TestCluster shared) {
-        cluster = shared;
-    }
+// The tests share these processes. Each producer and consumer in them has its own connections.
+@AutoClose private static ClassicClient v4;
 
-    /**
-     * Messages of each kind of producer come to each kind of consumer; an object that is sent twice is two messages.
-     */
-    @Test
-    @Execution(ExecutionMode.CONCURRENT)
-    void bothKindsOfClientsReadWhatBothKindsSent() throws Exception {
-        cluster.argosy("topic", "create", "classic-mixed");
-        try (ClassicClient old = ClassicClient.start(OLD, cluster.endpoints());
-                ClassicClient young = ClassicClient.start(NEW, cluster.replicaAddress(2), "tls=true")) {
-            List<String> sent = old.ask("sent", "send", "p", "classic-mixed", "a", "k1", "from 4");
-            assertThat(old.ask("sent", "again", "p").get(2)).isEqualTo(sent.get(2));
-            young.ask("sent", "send", "p", "classic-mixed", "b", "k2", "from 5");
-            young.ask("sent", "batch", "p", "classic-mixed", "one", "two");
-            cluster.argosy("produce", "classic-mixed", "-m", "from argosy");
+@AutoClose private static ClassicClient v5;
 
-            old.ask("consuming", "consume", "classic-old", "classic-mixed");
-            young.ask("consuming", "consume", "classic-young", "classic-mixed", "a");
+@AutoClose private static ClassicClient v4AtReplicaWithOneRetry;
 
-            assertThat(bodies(old, 6))
-                    .containsExactlyInAnyOrder("from 4", "from 4", "from 5", "one", "two", "from argosy");
-            assertThat(bodies(young, 2)).containsExactly("from 4", "from 4");
-            assertThat(cluster.argosy("consume", "classic-mixed", "--group", "official", "--count", "6"))
-                    .contains("from 4", "from 5", "two", "from argosy");
-        }
-    }
+@AutoClose private static ClassicClient v5AtReplicaWithTls;
 
-    private static List<String> bodies(ClassicClient client, int count) {
-        return IntStream.range(0, count)
-                .mapToObj(each -> client.await("got").get(2))
-                .toList();
-    }
+@BeforeAll
+static void startClients(TestCluster shared) {
+cluster = shared;
+v4 = ClassicClient.start(OLD, cluster.endpoints());
+v5 = ClassicClient.start(NEW, cluster.endpoints());
+v4AtReplicaWithOneRetry = ClassicClient.start(OLD, cluster.replicaAddress(1), "attempts=1");
+v5AtReplicaWithTls = ClassicClient.start(NEW, cluster.replicaAddress(2), "tls=true");
+}
 
-    /** Also that of the group with the longest name. */
-    @Test
-    @Execution(ExecutionMode.CONCURRENT)
-    void aMessageThatFailsComesAgainAndThenBecomesADeadLetter() throws Exception {
-        String group = "classic-fails" + "-".repeat(ResourceNames.GROUP_CHARS_MAX - "classic-fails".length());
-        try (ClassicClient client = ClassicClient.start(OLD, cluster.endpoints(), "attempts=1")) {
-            client.ask("consuming", "consume", group, "classic-fails");
-            client.ask("sent", "send", "p", "classic-fails", "a", "k", "poison");
+/** Waits for a consumer group's delivery with this index, and returns its fields. */
+private static List<String> delivery(ClassicClient client, String group, int index) {
+return await().until(() -> client.lines("got", group), lines -> lines.size() > index).get(index).words();
+}
 
-            assertThat(client.await("got")).contains("times=0");
-            assertThat(client.await("got")).contains("times=1", "topic=classic-fails");
-            await().untilAsserted(() -> assertThat(
-                            cluster.argosyResult("dlq", "show", group).output())
-                    .contains("number 2", "poison"));
-        }
-    }
+/** Messages of each kind of producer come to each kind of consumer; an object that is sent twice is two messages. */
+@Test @Execution(ExecutionMode.CONCURRENT)
+void bothKindsOfClientsReadWhatBothKindsSent() {
+cluster.argosy("topic", "create", "classic-mixed");
+List<String> sent = v4.ask("sent", "send", "mixed", "classic-mixed", "a", "k1", "from 4");
+assertThat(v4.ask("sent", "again", "mixed").get(2)).isEqualTo(sent.get(2));
+v5AtReplicaWithTls.ask("sent", "send", "p", "classic-mixed", "b", "k2", "from 5");
+v5AtReplicaWithTls.ask("sent", "batch", "p", "classic-mixed", "one", "two");
+cluster.argosy("produce", "classic-mixed", "-m", "from argosy");
 
-    /**
-     * As a group moves to official clients: these have the topic, and one classic consumer reads what failed before.
-     */
-    @Test
-    @Execution(ExecutionMode.CONCURRENT)
-    void aConsumerOfTheRetriesAloneLeavesTheTopicToOfficialOnes() throws Exception {
-        String group = "classic-moved";
-        String retries = ResourceNames.RETRY_PREFIX + group;
-        cluster.argosy("topic", "create", group, "--queues", "1");
-        try (ClassicClient before = ClassicClient.start(OLD, cluster.endpoints())) {
-            before.ask("consuming", "consume", group, group);
-            before.ask("sent", "send", "p", group, "a", "k", "poison");
-            assertThat(before.await("got")).contains("times=0");
-            await().untilAsserted(() ->
-                    assertThat(cluster.argosy("timer", "list", retries)).contains(retries));
-            before.ask("closed", "close");
-        }
-        try (ClassicClient last = ClassicClient.start(NEW, cluster.endpoints())) {
-            last.ask("consuming", "consume", group, retries);
-            cluster.argosy("produce", group, "-m", "new");
+v4.ask("consuming", "consume", "classic-old", "classic-mixed");
+v5AtReplicaWithTls.ask("consuming", "consume", "classic-young", "classic-mixed", "a");
+await().untilAsserted(() -> {
+assertThat(v4.bodies("classic-old")).containsExactlyInAnyOrder("from 4", "from 4", "from 5", "one", "two", "from argosy");
+assertThat(v5AtReplicaWithTls.bodies("classic-young")).containsExactly("from 4", "from 4");
+});
+assertThat(cluster.argosy("consume", "classic-mixed", "--group", "official", "--count", "6")).contains("from 4", "from 5", "two", "from argosy");
+}
 
-            assertThat(cluster.argosy("consume", group, "--group", group, "--count", "1"))
-                    .contains("new");
-            assertThat(last.await("got")).contains("poison", "topic=" + group).doesNotContain("times=0");
-            assertThat(cluster.argosy("group", "describe", group)).contains(retries);
-        }
-    }
+/** Also that of the group with the longest name. */
+@Test @Execution(ExecutionMode.CONCURRENT)
+void aMessageThatFailsComesAgainAndThenBecomesADeadLetter() {
+String group = "classic-fails" + "-".repeat(ResourceNames.GROUP_CHARS_MAX - "classic-fails".length());
+ClassicClient client = v4AtReplicaWithOneRetry;
+client.ask("consuming", "consume", group, "classic-fails");
+v4.ask("sent", "send", "p", "classic-fails", "a", "k", "poison");
 
-    /** The queues are divided; when one of two consumers ends, the other one reads all. */
-    @Test
-    @Execution(ExecutionMode.CONCURRENT)
-    void consumersShareTheQueuesAndTakeOverThoseOfOneThatIsKilled() throws Exception {
-        cluster.argosy("topic", "create", "classic-shared", "--queues", "4");
-        try (ClassicClient sender = ClassicClient.start(OLD, cluster.endpoints());
-                ClassicClient one = ClassicClient.start(OLD, cluster.endpoints());
-                ClassicClient two = ClassicClient.start(NEW, cluster.endpoints())) {
-            one.ask("consuming", "consume", "classic-shared", "classic-shared");
-            two.ask("consuming", "consume", "classic-shared", "classic-shared");
-            Set<String> queuesOfTwo = new HashSet<>();
-            await().until(() -> {
-                sendToEachQueue(sender, "m");
-                queuesOfTwo.add(two.await("got").get(4));
-                return queuesOfTwo.size() == 2;
-            });
+assertThat(delivery(client, group, 0)).contains("times=0");
+assertThat(delivery(client, group, 1)).contains("times=1", "topic=classic-fails");
+await().untilAsserted(() -> assertThat(cluster.argosyResult("dlq", "show", group).output()).contains("number 2", "poison"));
+}
 
-            two.kill();
-            sendToEachQueue(sender, "last");
+/** As a group moves to official clients: these have the topic, and one classic consumer reads what failed before. */
+@Test @Execution(ExecutionMode.CONCURRENT)
+void aConsumerOfTheRetriesAloneLeavesTheTopicToOfficialOnes() {
+String group = "classic-moved";
+String retries = ResourceNames.RETRY_PREFIX + group;
+cluster.argosy("topic", "create", group, "--queues", "1");
+v4.ask("consuming", "consume", group, group);
+v4.ask("sent", "send", "p", group, "a", "k", "poison");
+assertThat(delivery(v4, group, 0)).contains("times=0");
+await().untilAsserted(() -> assertThat(cluster.argosy("timer", "list", retries)).contains(retries));
+v4.ask("left", "leave", group);
 
-            Set<String> last = new HashSet<>();
-            while (last.size() < 4) {
-                List<String> got = one.await("got");
-                if (got.get(2).equals("last")) {
-                    last.add(got.get(4));
-                }
-            }
-        }
-    }
+v5.ask("consuming", "consume", group, retries);
+cluster.argosy("produce", group, "-m", "new");
 
-    private static void sendToEachQueue(ClassicClient sender, String body) {
-        for (int queue = 0; queue < 4; queue++) {
-            sender.ask("sent", "chosen", "p", "classic-shared", Integer.toString(queue), body);
-        }
-    }
+assertThat(cluster.argosy("consume", group, "--group", group, "--count", "1")).contains("new");
+assertThat(delivery(v5, group, 0)).contains("poison", "topic=" + group).doesNotContain("times=0");
+assertThat(cluster.argosy("group", "describe", group)).contains(retries);
+}
 
-    @Test
-    @Execution(ExecutionMode.CONCURRENT)
-    void anotherProducerOfTheGroupEndsTheTransactionOfOneThatWasKilled() throws Exception {
-        cluster.argosy("topic", "create", "classic-tx");
-        try (ClassicClient reader = ClassicClient.start(OLD, cluster.endpoints());
-                ClassicClient first = ClassicClient.start(OLD, cluster.endpoints());
-                ClassicClient second = ClassicClient.start(NEW, cluster.endpoints())) {
-            reader.ask("consuming", "consume", "classic-tx", "classic-tx");
-            first.ask("sent", "transaction", "tx", "classic-tx", "at once", "COMMIT_MESSAGE");
-            assertThat(reader.await("got").get(2)).isEqualTo("at once");
-            second.ask("sent", "transaction", "tx", "classic-tx", "never", "ROLLBACK_MESSAGE");
-            first.ask("sent", "transaction", "tx", "classic-tx", "later", "UNKNOW");
-            first.kill();
+/** The queues are divided; when one of two consumers ends, the other one reads all. */
+@Test @Execution(ExecutionMode.CONCURRENT)
+void consumersShareTheQueuesAndTakeOverThoseOfOneThatIsKilled() {
+cluster.argosy("topic", "create", "classic-shared", "--queues", "4");
+try (ClassicClient killed = ClassicClient.start(NEW, cluster.endpoints())) {
+v4.ask("consuming", "consume", "classic-shared", "classic-shared");
+killed.ask("consuming", "consume", "classic-shared", "classic-shared");
+await().until(() -> { sendToEachQueue("m"); return queuesThatDelivered(killed, "m") >= 2; });
 
-            assertThat(second.await("checked").get(1)).isEqualTo("later");
-            assertThat(reader.await("got").get(2)).isEqualTo("later");
-        }
-    }
+killed.kill();
+sendToEachQueue("last");
+
+await().until(() -> queuesThatDelivered(v4, "last") == 4);
+} }
+
+private static void sendToEachQueue(String body) {
+for (int queue = 0; queue < 4; queue++) { v4.ask("sent", "chosen", "p", "classic-shared", Integer.toString(queue), body); } }
+
+private static long queuesThatDelivered(ClassicClient consumer, String body) {
+return consumer.lines("got", "classic-shared", body).stream().map(line -> line.words().get(4)).distinct().count(); }
+
+@Test @Execution(ExecutionMode.CONCURRENT)
+void anotherProducerOfTheGroupEndsTheTransactionOfOneThatWasKilled() {
+cluster.argosy("topic", "create", "classic-tx");
+try (ClassicClient first = ClassicClient.start(OLD, cluster.endpoints())) {
+v4.ask("consuming", "consume", "classic-tx", "classic-tx");
+first.ask("sent", "transaction", "tx", "classic-tx", "at once", "COMMIT_MESSAGE");
+assertThat(delivery(v4, "classic-tx", 0).get(2)).isEqualTo("at once");
+v5.ask("sent", "transaction", "tx", "classic-tx", "never", "ROLLBACK_MESSAGE");
+first.ask("sent", "transaction", "tx", "classic-tx", "later", "UNKNOW");
+
+first.kill();
+
+assertThat(delivery(v4, "classic-tx", 1).get(2)).isEqualTo("later");
+await().until(() -> !v5.lines("checked", "later").isEmpty());
+} }
+
+/** {@link FlinkSinkIT} adds a full checkpoint interval and a failover. */
+@Test @Execution(ExecutionMode.CONCURRENT)
+void theRecordsOfFlinksSinkAreNeitherCheckedNorDeliveredBeforeTheCheckpoint() {
+String topic = "classic-flink";
+cluster.argosy("topic", "create", topic, "--queues", "2");
+v4.ask("consuming", "consume", topic, topic);
+try (ClassicClient sink = ClassicClient.start(ClassicClient.FLINK_SINK, cluster.endpoints())) {
+sink.ask("done", "write", topic, "first");
+sink.ask("done", "write", topic, "second");
+// The check of this later message shows that the broker could have checked the records.
+sink.ask("done", "unprotected", topic, "control");
+assertThat(sink.await("checked")).containsExactly("checked", "control");
+assertThat(v4.bodies(topic)).isEmpty();
+
+sink.ask("done", "checkpoint");
+
+await().untilAsserted(() -> assertThat(v4.bodies(topic)).containsExactlyInAnyOrder("first", "second"));
+} }
 
     private static final byte[] BODY = {0, 0, -1, 10, 13, 0};
     private static final Map<String, String> PROPERTIES = Map.of("colour", "blaugrün ✓", "number", "7");
@@ -196,11 +191,6 @@ class RemotingClientsIT {
         client.ask("sent", words.toArray(String[]::new));
     }
 
-    /** An official client does not start if its first call takes over 3 s, as it may in a cold JVM. */
-    private static <T> T awaitStart(Callable<T> client) {
-        return await().ignoreExceptions().until(client, Objects::nonNull);
-    }
-
     private static List<MessageView> receive(SimpleConsumer consumer, int count) {
         List<MessageView> received = new ArrayList<>();
         await().ignoreExceptionsInstanceOf(ClientException.class).until(() -> {
@@ -220,27 +210,24 @@ class RemotingClientsIT {
         String topic = "classic-pairs";
         cluster.argosy("topic", "create", topic, "--queues", "1");
         RocketMqClientFactory official = TestCluster.officialClient(cluster.endpoints(), true);
-        try (Producer producer = awaitStart(() -> official.producer(topic));
-                ClassicClient sender = ClassicClient.start(NEW, cluster.endpoints())) {
-            try (ClassicClient reader = ClassicClient.start(OLD, cluster.endpoints())) {
-                reader.ask("consuming", "consume", topic, topic);
-                sendFull(sender, topic);
+        try (Producer producer = official.producer(topic)) {
+v4.ask("consuming", "consume", topic, topic);
+                sendFull(v5, topic);
                 producer.send(official(topic));
                 for (int i = 0; i < 2; i++) {
-                    assertThat(reader.await("got"))
+                    assertThat(delivery(v4, topic, i))
                             .contains(
                                     "tags=red",
                                     "keys=k1 k2",
                                     "body=" + HexFormat.of().formatHex(BODY),
                                     "own=" + new TreeMap<>(PROPERTIES));
                 }
-                reader.ask("closed", "close");
-            }
+                v4.ask("left", "leave", topic);
 
-            sendFull(sender, topic);
+            sendFull(v5, topic);
             producer.send(official(topic));
             try (SimpleConsumer consumer =
-                    awaitStart(() -> official.simpleConsumer(topic, topic, Duration.ofSeconds(2)))) {
+                    official.simpleConsumer(topic, topic, Duration.ofSeconds(2))) {
                 List<MessageView> received = receive(consumer, 2);
                 assertThat(received).hasSize(2).allSatisfy(view -> {
                     assertThat(view.getTag()).contains("red");
@@ -250,9 +237,9 @@ class RemotingClientsIT {
                 });
             }
 
-            sender.ask("sent", "send", "p", topic, "a", "k", "for the next one");
-            sender.ask("consuming", "consume", topic, topic);
-            assertThat(sender.await("got").get(2)).isEqualTo("for the next one");
+            v5.ask("sent", "send", "p", topic, "a", "k", "for the next one");
+            v5.ask("consuming", "consume", topic, topic);
+            assertThat(delivery(v5, topic, 0).get(2)).isEqualTo("for the next one");
         }
     }
 
@@ -260,12 +247,9 @@ class RemotingClientsIT {
     @Execution(ExecutionMode.CONCURRENT)
     void anAnswerComesToTheClientThatAsked() {
         cluster.argosy("topic", "create", "classic-questions");
-        try (ClassicClient asking = ClassicClient.start(OLD, cluster.replicaAddress(1));
-                ClassicClient answering = ClassicClient.start(NEW, cluster.replicaAddress(2))) {
-            answering.ask("consuming", "consume", "classic-answers", "classic-questions");
+        v5AtReplicaWithTls.ask("consuming", "consume", "classic-answers", "classic-questions");
 
-            assertThat(asking.ask("answered", "request", "p", "classic-questions", "why"))
+            assertThat(v4AtReplicaWithOneRetry.ask("answered", "request", "p", "classic-questions", "why"))
                     .containsExactly("answered", "answer to why");
-        }
     }
 }

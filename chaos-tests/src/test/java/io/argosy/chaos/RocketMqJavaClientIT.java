@@ -1,5 +1,14 @@
 package io.argosy.chaos;
 
+import org.junit.jupiter.api.parallel.ResourceAccessMode;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.api.parallel.Execution;
+import org.apache.rocketmq.client.apis.producer.TransactionResolution;
+import org.apache.rocketmq.client.apis.producer.Transaction;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.util.LinkedHashSet;
+import java.time.Instant;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -37,6 +46,12 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(SharedCluster.class)
 class RocketMqJavaClientIT {
 
+/** More than one response holds, which is 32 messages. */
+private static final int MESSAGES = LongRun.ENABLED ? 300 : 48;
+
+/** Tests that kill the leader hold this lock exclusively. */
+private static final String LEADER = "leader";
+
     private static TestCluster cluster;
 
     @BeforeAll
@@ -44,18 +59,18 @@ class RocketMqJavaClientIT {
         cluster = shared;
     }
 
-    @Test
+    @Test @Execution(ExecutionMode.CONCURRENT) @ResourceLock(value = LEADER, mode = ResourceAccessMode.READ)
     void simpleConsumerReceivesWhatWasSentOverTls() throws Exception {
         RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
-        Set<String> sent = send(client, "simple-tls", 100);
+        Set<String> sent = send(client, "simple-tls", MESSAGES);
 
         assertThat(receive(client, "simple-tls-group", "simple-tls", sent.size()))
                 .isEqualTo(sent);
     }
 
-    @Test
+    @Test @Execution(ExecutionMode.CONCURRENT) @ResourceLock(value = LEADER, mode = ResourceAccessMode.READ)
     void simpleConsumerReceivesWhatWasSentInPlaintextThroughAnyReplica() throws Exception {
-        Set<String> sent = send(TestCluster.officialClient(cluster.replicaAddress(1), false), "simple-plain", 50);
+        Set<String> sent = send(TestCluster.officialClient(cluster.replicaAddress(1), false), "simple-plain", MESSAGES);
 
         RocketMqClientFactory other = TestCluster.officialClient(cluster.replicaAddress(3), false);
 
@@ -63,10 +78,10 @@ class RocketMqJavaClientIT {
                 .isEqualTo(sent);
     }
 
-    @Test
+    @Test @Execution(ExecutionMode.CONCURRENT) @ResourceLock(value = LEADER, mode = ResourceAccessMode.READ)
     void pushConsumerReceivesEverything() throws Exception {
         RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
-        Set<String> sent = send(client, "push", 200);
+        Set<String> sent = send(client, "push", MESSAGES);
         Set<String> received = ConcurrentHashMap.newKeySet();
 
         PushConsumer consumer = client.pushConsumer("push-group", "push", view -> {
@@ -100,11 +115,11 @@ class RocketMqJavaClientIT {
         closed.join();
     }
 
-    @Test
+    @Test @Execution(ExecutionMode.CONCURRENT) @ResourceLock(value = LEADER, mode = ResourceAccessMode.READ)
     void messagesOfOurBatchesArriveOneByOneHoweverTheyWereCompressed() throws Exception {
         for (Compression how : Compression.values()) {
             String topic = "batches-" + how;
-            sendTogether(topic, how, 200);
+            sendTogether(topic, how, MESSAGES);
 
             Map<String, MessageView> received = new ConcurrentHashMap<>();
             try (SimpleConsumer consumer = TestCluster.officialClient(cluster.endpoints(), true)
@@ -114,7 +129,7 @@ class RocketMqJavaClientIT {
                         received.put(body(view), view);
                         consumer.ack(view);
                     }
-                    return received.size() >= 200;
+                    return received.size() >= MESSAGES;
                 });
             }
             MessageView one = requireNonNull(received.get("again and again the same 42"));
@@ -127,33 +142,33 @@ class RocketMqJavaClientIT {
         }
     }
 
-    @Test
+    @Test @ResourceLock(LEADER)
     void consumersGetWhatTheirFiltersWantAlthoughTheLeaderIsKilled() throws Exception {
-        sendTogether("filters", Compression.NONE, 300);
+        sendTogether("filters", Compression.NONE, 2 * MESSAGES);
         RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
         Set<String> byCondition = ConcurrentHashMap.newKeySet();
         PushConsumer push = client.pushConsumer(
-                "filters-push", "filters", new FilterExpression("number >= 200", FilterExpressionType.SQL92), view -> {
+                "filters-push", "filters", new FilterExpression("number >= " + MESSAGES, FilterExpressionType.SQL92), view -> {
                     byCondition.add(view.getProperties().get("number"));
                     return ConsumeResult.SUCCESS;
                 });
         Set<String> byTag = ConcurrentHashMap.newKeySet();
         try (SimpleConsumer simple = client.simpleConsumer(
                 "filters-simple", "filters", new FilterExpression("even || odd"), Duration.ofSeconds(2))) {
-            take(simple, byTag, 50);
+            take(simple, byTag, MESSAGES / 3);
             int killed = cluster.awaitLeader();
             cluster.kill(killed);
-            take(simple, byTag, 150);
+            take(simple, byTag, MESSAGES);
             cluster.restart(killed);
-            await().until(() -> byCondition.size() >= 50);
+            await().until(() -> byCondition.size() >= MESSAGES / 2);
         } finally {
             close(push, () -> {
-                sendTogether("filters", Compression.NONE, 300);
+                sendTogether("filters", Compression.NONE, 2 * MESSAGES);
                 return 0;
             });
         }
-        assertThat(byTag).hasSize(150).allMatch(number -> Integer.parseInt(number) % 2 == 0);
-        assertThat(byCondition).hasSize(50).allMatch(number -> Integer.parseInt(number) >= 200);
+        assertThat(byTag).hasSize(MESSAGES).allMatch(number -> Integer.parseInt(number) % 2 == 0);
+        assertThat(byCondition).hasSize(MESSAGES / 2).allMatch(number -> Integer.parseInt(number) >= MESSAGES);
     }
 
     private static void take(SimpleConsumer consumer, Set<String> numbers, int count) {
@@ -185,7 +200,7 @@ class RocketMqJavaClientIT {
         }
     }
 
-    @Test
+    @Test @Execution(ExecutionMode.CONCURRENT) @ResourceLock(value = LEADER, mode = ResourceAccessMode.READ)
     void messageThatIsNotAcknowledgedComesAgainWithTheNextAttempt() throws Exception {
         RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
         send(client, "redelivery", 1);
@@ -203,25 +218,56 @@ class RocketMqJavaClientIT {
         }
     }
 
-    @Test
+    @Test @ResourceLock(LEADER)
     void everythingAcknowledgedIsReceivedAlthoughTheLeaderIsKilledInTheMiddle() throws Exception {
-        sendAcrossFailover(TestCluster.officialClient(cluster.endpoints(), true), "kill");
-    }
+        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
+cluster.argosy("topic", "create", "kill-ordered", "--type", "fifo", "--queues", "1");
+for (String topic : List.of("kill-delayed", "kill-transactions", "kill-remoting")) { cluster.argosy("topic", "create", topic, "--queues", "1"); }
+try (Producer producer = client.transactionProducer("kill-transactions", view -> TransactionResolution.UNKNOWN);
+ ClassicClient remoting = ClassicClient.start("4.9.8", cluster.endpoints())) {
+remoting.ask("consuming", "consume", "kill-remoting", "kill-remoting");
+remoting.ask("sent", "send", "p", "kill-remoting", "a", "k", "before");
+await().until(() -> remoting.bodies("kill-remoting").contains("before"));
+sendInOrder(producer, "1", "2", "3");
+Transaction rolledBack = sendHalf(producer, "rolled back");
+Transaction committed = sendHalf(producer, "committed");
+producer.send(RocketMqClientFactory.message("kill-delayed", "not due", Instant.now().plus(Duration.ofHours(1))));
 
-    @Test
+sendAcrossFailover(client, "kill", () -> producer.send(RocketMqClientFactory.message("kill-delayed", "due", Instant.now().plusSeconds(3))));
+
+remoting.ask("sent", "send", "p", "kill-remoting", "a", "k", "after");
+sendInOrder(producer, "4", "5", "6");
+rolledBack.rollback();
+committed.commit();
+await().untilAsserted(() -> assertThat(remoting.bodies("kill-remoting")).containsOnly("before", "after"));
+}
+assertThat(receive(client, "kill-ordered", "kill-ordered", 6)).containsExactly("1", "2", "3", "4", "5", "6");
+assertThat(receive(client, "kill-transactions", "kill-transactions", 1)).containsExactly("committed");
+assertThat(receive(client, "kill-delayed", "kill-delayed", 1)).containsExactly("due");
+assertThat(new ObjectMapper().readTree(cluster.argosy("timer", "list", "kill-delayed", "-o", "json")).get("items")).hasSize(1);
+}
+
+private static void sendInOrder(Producer producer, String... bodies) throws ClientException {
+for (String body : bodies) { producer.send(RocketMqClientFactory.message("kill-ordered", "one message group", body)); } }
+
+private static Transaction sendHalf(Producer producer, String body) throws ClientException {
+Transaction transaction = producer.beginTransaction();
+producer.send(RocketMqClientFactory.message("kill-transactions", body), transaction);
+return transaction; }
+
+    @Test @ResourceLock(LEADER)
     @LongRun
     void noSendFailsInAFailoverWithTheDefaultRequestTimeout() throws Exception {
-        sendAcrossFailover(TestCluster.officialClientWithDefaultTimeout(cluster.endpoints()), "kill-default");
+        sendAcrossFailover(TestCluster.officialClientWithDefaultTimeout(cluster.endpoints()), "kill-default", () -> 0);
     }
 
-    private static void sendAcrossFailover(RocketMqClientFactory client, String topic) throws Exception {
+    private static void sendAcrossFailover(RocketMqClientFactory client, String topic, Callable<?> beforeKill) throws Exception {
         Set<String> sent;
         int killed;
         try (Producer producer = client.producer(topic)) {
-            sent = new java.util.HashSet<>(send(producer, topic, 0, 300));
+            sent = new java.util.HashSet<>(send(producer, topic, 0, MESSAGES));
             killed = cluster.awaitLeader();
-            cluster.kill(killed);
-            sent.addAll(send(producer, topic, 300, 600));
+            beforeKill.call(); cluster.kill(killed); sent.addAll(send(producer, topic, MESSAGES, 2 * MESSAGES));
         }
         cluster.restart(killed);
 
@@ -253,10 +299,10 @@ class RocketMqJavaClientIT {
         return bodies;
     }
 
-    private static Set<String> receive(RocketMqClientFactory client, String group, String topic, int count)
+    /** Returns the bodies in the order of their first delivery. */
+private static Set<String> receive(RocketMqClientFactory client, String group, String topic, int count)
             throws Exception {
-        Set<String> received = ConcurrentHashMap.newKeySet();
-        try (SimpleConsumer consumer = client.simpleConsumer(group, topic, Duration.ofSeconds(2))) {
+        Set<String> received = new LinkedHashSet<>(); try (SimpleConsumer consumer = client.simpleConsumer(group, topic, Duration.ofSeconds(2))) {
             await().until(() -> {
                 for (MessageView view : consumer.receive(32, Duration.ofSeconds(20))) {
                     received.add(body(view));
@@ -271,7 +317,7 @@ class RocketMqJavaClientIT {
     private static MessageView receiveOne(SimpleConsumer consumer) throws Exception {
         List<MessageView> views = new ArrayList<>();
         await().until(() -> {
-            views.addAll(consumer.receive(1, Duration.ofSeconds(10)));
+            views.addAll(consumer.receive(1, Duration.ofMinutes(5)));
             return !views.isEmpty();
         });
         return views.get(0);

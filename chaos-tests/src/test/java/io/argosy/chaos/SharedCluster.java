@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
  * Provides one {@link TestCluster} with default settings to all classes that are extended with it. Each class uses its
- * own topics and groups. It may kill servers, but must leave their data and configuration intact.
+ * own topics and groups. It may kill servers, but must leave their data and configuration intact, or else {@link #stop} it.
  */
 final class SharedCluster implements BeforeAllCallback, ParameterResolver {
 
@@ -35,7 +35,7 @@ final class SharedCluster implements BeforeAllCallback, ParameterResolver {
         TestCluster cluster = context.getStore(StoreScope.LAUNCHER_SESSION, NAMESPACE)
                 .computeIfAbsent(KEY, key -> TestCluster.start("shared"), TestCluster.class);
         // The previous class may have killed servers.
-        cluster.start();
+        cluster.startStoppedServers();
         return cluster;
     }
 

@@ -14,8 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The Argosy half of the side-by-side suite. {@link SideBySideRocketMqIT} is the other half. */
-@LongRun
+/** The Argosy half of the side-by-side suite. {@link SideBySideRocketMqIT} is the other half. The ordinary run has only the {@link SuiteProgram#SMOKE_SCENARIOS}, with the newer client. */
 class SideBySideIT {
 
     @Test
@@ -43,9 +42,10 @@ class SideBySideIT {
         for (Map.Entry<String, Observations> run : observed.entrySet()) {
             String version = run.getKey();
             Observations rocketMq = Observations.recorded(version);
-            Observations expected = rocketMq.overriddenBy(Difference.observedWith(version))
+            assertThat(rocketMq.scenarios()).containsAll(SuiteProgram.SMOKE_SCENARIOS);
+Observations expected = rocketMq.overriddenBy(Difference.observedWith(version))
                     .only(scenario -> scenario.matches(SuiteProgram.SELECTION)
-                            && (SuiteProgram.LONG_RUN || !rocketMq.isLong(scenario)));
+                            && (LongRun.ENABLED || !rocketMq.isLong(scenario)));
             run.getValue().deviationsFrom(expected).forEach(each -> deviations.add(version + ' ' + each));
         }
         assertThat(deviations)

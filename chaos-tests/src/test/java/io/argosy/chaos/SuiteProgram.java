@@ -20,16 +20,23 @@ import javax.tools.ToolProvider;
 /** Compiles the scenarios of the side-by-side suite, and runs them in one process for each client version. */
 final class SuiteProgram {
 
-    /** A regular expression that selects scenarios by name, for work on a few of them. */
-    static final String SELECTION = System.getProperty("argosy.scenarios", ".*");
+/** The scenarios of the ordinary run. They avoid retries and queue locks, whose short timeouts are fixed in the client and can expire on a busy machine. */
+static final List<String> SMOKE_SCENARIOS = List.of("producer.synchronous", "producer.asynchronous", "producer.oneWay", "producer.batch", "producer.retries", "producer.replyToAbsentClient", "message.fields", "message.noWaitForStorage", "message.unusualTags", "message.sameIdForDifferentMessages", "delay.level", "delay.keepsTheQueue", "delay.inBatch", "transaction.forwardCommittedMessage", "transaction.invalidHalfMessage", "push.tagFilter", "push.startsBeforeTheTopicExists", "broadcast.everyMemberGetsEveryMessage", "operator.consumptionDisabled", "operator.groupSettings");
 
-    static final boolean LONG_RUN = LongRun.ENABLED;
+/** A regular expression that selects scenarios by name. Set the property to work on a few of them. */
+static final String SELECTION = System.getProperty("argosy.scenarios", LongRun.ENABLED ? ".*" : String.join("|", SMOKE_SCENARIOS));
 
-    private static final long TIMEOUT_MINUTES = LONG_RUN ? 15 : 4;
+    private static final long TIMEOUT_MINUTES = LongRun.ENABLED ? 15 : 4;
 
-    /** Runs two Java programs at the same time, and fails if either fails. */
-    private static final String RUN_BOTH =
-            "\"$0\" \"@$1\" & first=$!; \"$0\" \"@$2\"; second=$?; wait $first && exit $second";
+private static final List<String> VERSIONS = LongRun.ENABLED ? Observations.CLIENT_VERSIONS : List.of("5.3.3");
+
+/** Runs one Java program for each argument file at the same time, and fails if any fails. */
+private static final String RUN_ALL = """
+            pids= code=0
+            for file; do "$0" "@$file" & pids="$pids $!"; done
+            for pid in $pids; do wait $pid || code=1; done
+            exit $code
+            """;
 
     private SuiteProgram() {}
 
@@ -49,9 +56,9 @@ final class SuiteProgram {
         command.addAll(List.of(
                 "sh",
                 "-c",
-                RUN_BOTH,
+                RUN_ALL,
                 Path.of(System.getProperty("java.home"), "bin", "java").toString()));
-        for (String version : Observations.CLIENT_VERSIONS) {
+        for (String version : VERSIONS) {
             command.add(argumentFile(folder, classes, version).toString());
         }
         Path log = folder.resolve("output.log");
@@ -68,7 +75,7 @@ final class SuiteProgram {
             process.destroyForcibly();
         }
         Map<String, Observations> observed = new TreeMap<>();
-        for (String version : Observations.CLIENT_VERSIONS) {
+        for (String version : VERSIONS) {
             observed.put(version, Observations.read(folder.resolve(version + ".txt")));
         }
         return observed;
@@ -84,27 +91,24 @@ final class SuiteProgram {
         Stream<Path> compression = list(home().resolve("tools/cli/target/argosy-cli/lib")).stream()
                 .filter(jar -> jar.getFileName().toString().matches("(lz4-java|zstd-jni)-.*"));
         Stream<String> arguments = Stream.of(
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+UseSerialGC",
                 "-Xms256m",
-                "-XX:-UsePerfData",
                 "-Dio.netty.allocator.type=unpooled",
                 "-Dio.netty.leakDetection.level=disabled",
                 "-Xmx512m",
                 "-Duser.home=" + userHome,
                 "-Djava.io.tmpdir=" + userHome,
                 "-Dsuite.timeoutSeconds=" + Long.getLong("argosy.scenarioTimeoutSeconds", 90),
-                "-Dsuite.clientLog=" + System.getProperty("argosy.clientLog", "OFF"),
+                "-Dsuite.concurrency=" + (LongRun.ENABLED ? 10 : 3), "-Dsuite.clientLog=" + System.getProperty("argosy.clientLog", "OFF"),
                 "-cp",
                 classes + ":" + classPath(version) + ":"
                         + compression.map(Path::toString).collect(Collectors.joining(":")),
                 "Suite",
                 folder.resolve(version + ".txt").toString(),
-                LONG_RUN ? "all" : "short",
+                LongRun.ENABLED ? "all" : "short",
                 SELECTION);
         return Files.write(
                 folder.resolve(version + ".arguments"),
-                arguments.map(each -> '"' + each.replace("\\", "\\\\") + '"').toList());
+                Stream.concat(TestCluster.JVM_FLAGS.stream(), arguments).map(each -> '"' + each.replace("\\", "\\\\") + '"').toList());
     }
 
     private static void compile(Path classes) throws IOException {

@@ -1,5 +1,6 @@
 package io.argosy.chaos;
 
+import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -43,7 +44,10 @@ final class TestCluster extends ProcessCluster {
 
     static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
 
-    /** A claim for so many broker groups has the ports of nine replicas. */
+    /** For processes that run for seconds. The optimizing compiler and bytecode verification would only slow them down. */
+static final List<String> JVM_FLAGS = List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote");
+
+/** A claim for so many broker groups has the ports of nine replicas. */
     private static final int CLAIMED_GROUPS = 7;
 
     private static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -69,10 +73,9 @@ final class TestCluster extends ProcessCluster {
         this.featureLevelMin = featureLevelMin;
     }
 
-    private static Map<String, String> withTestDefaults(Map<String, String> environment) {
+    static Map<String, String> withTestDefaults(Map<String, String> environment) {
         Map<String, String> settings = new HashMap<>(environment);
-        // The servers run for seconds, which is too short for the optimizing compiler to pay off.
-        settings.putIfAbsent("ARGOSY_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+        settings.putIfAbsent("ARGOSY_JAVA_OPTS", String.join(" ", JVM_FLAGS));
         RaftConfig.ElectionTiming timing = RaftConfig.ElectionTiming.relaxed(3);
         settings.putIfAbsent("ARGOSY_RAFT_ELECTION_MIN", timing.electionMin().toMillis() + "ms");
         settings.putIfAbsent("ARGOSY_RAFT_ELECTION_MAX", timing.electionMax().toMillis() + "ms");
@@ -131,7 +134,12 @@ final class TestCluster extends ProcessCluster {
         awaitReady();
     }
 
-    /** Restarts a replica that is not expected to become ready, or not yet. */
+    /** Like {@link #start()}, but runs no script if all servers are running. */
+void startStoppedServers() {
+if (!listens(claim.ports().namesrv()) || !IntStream.rangeClosed(1, nodes()).map(this::replicaPort).allMatch(TestCluster::listens)) { super.start(); }
+awaitReady(); }
+
+/** Restarts a replica that is not expected to become ready, or not yet. */
     void restartWithoutWaiting(int replica) {
         super.restart(replica);
     }
@@ -147,7 +155,7 @@ final class TestCluster extends ProcessCluster {
         HostPort nameServer = claim.ports().namesrvAt(0);
         await().atMost(PATIENCE).untilAsserted(() -> {
             List<ReplicaState> running = IntStream.rangeClosed(1, nodes())
-                    .filter(this::listens)
+                    .filter(replica -> listens(replicaPort(replica)))
                     .mapToObj(this::state)
                     .toList();
             assertThat(ClusterReadiness.problem(running, nameServer, featureLevelMin))
@@ -156,8 +164,8 @@ final class TestCluster extends ProcessCluster {
     }
 
     /** Unlike a health request, a connection succeeds however busy the replica is. */
-    private boolean listens(int replica) {
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), replicaPort(replica))) {
+    private static boolean listens(int port) {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             return socket.isConnected();
         } catch (IOException stopped) {
             return false;
@@ -186,7 +194,13 @@ final class TestCluster extends ProcessCluster {
         return new ScriptResult(exitCode, output.toString());
     }
 
-    /** On a busy machine an election may be under way at any time. */
+    /** Gives a command that must succeed a long timeout, unless it has its own. */
+@Override public String argosy(String... arguments) {
+ResolvedSubcommand called = ResolvedSubcommand.of(ArgosyMain.commandLineFor(arguments), List.of(arguments));
+boolean needsTimeout = called.talksToCluster() && Stream.of(arguments).noneMatch(each -> each.startsWith("--timeout"));
+return super.argosy(needsTimeout ? called.with(List.of("--timeout=" + REQUEST_TIMEOUT.toSeconds() + "s")) : arguments); }
+
+/** On a busy machine an election may be under way at any time. */
     int awaitLeader() {
         return await().atMost(PATIENCE)
                 .until(this::leader, OptionalInt::isPresent)

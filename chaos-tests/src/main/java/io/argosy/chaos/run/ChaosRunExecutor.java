@@ -62,12 +62,13 @@ final class ChaosRunExecutor {
 
     /**
      * @param seconds how long to inject faults; each fault is injected at least once regardless
+     * @param faultsMax how many of the scenario's faults to use, counted from its first
      * @param rate the number of messages per second
      * @param seed determines the order and targets of the faults
      * @param patient whether to use the full timeout for the final deliveries
      * @param home the source checkout or an unpacked distribution
      */
-    record RunOptions(ChaosScenario scenario, int seconds, int rate, long seed, boolean patient, Path home) {}
+    record RunOptions(ChaosScenario scenario, int seconds, int faultsMax, int rate, long seed, boolean patient, Path home) {}
 
     private final ProcessCluster cluster;
     private final Optional<ProcessCluster> earlier;
@@ -149,7 +150,7 @@ final class ChaosRunExecutor {
                 }
                 awaitBegin(client, clients, groups);
                 strike(
-                        new ChaosFaultSchedule(scenario.strikes(cluster, earlier), options.seed, scenario.isMixed()),
+                        new ChaosFaultSchedule(scenario.strikes(cluster, earlier).stream().limit(options.faultsMax).toList(), options.seed, scenario.isMixed()),
                         context);
                 scenario.last(cluster).ifPresent(fault -> strike(fault, context));
                 clients.settle();

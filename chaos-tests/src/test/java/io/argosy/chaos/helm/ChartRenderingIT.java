@@ -255,7 +255,7 @@ final class ChartRenderingIT {
                 statefulSet + "-0",
                 // With a hosts file, the JVM sends no DNS queries for the names of the Services.
                 "ARGOSY_JAVA_OPTS",
-                "-XX:TieredStopAtLevel=1 -Djdk.net.hosts.file=/dev/null");
+                "-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -Djdk.net.hosts.file=/dev/null");
         return argosy(environment, server, "--config", file.toString(), "--check");
     }
 
