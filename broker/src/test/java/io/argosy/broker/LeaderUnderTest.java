@@ -15,9 +15,13 @@ import io.argosy.broker.leader.publish.PublishTopicResolver;
 import io.argosy.broker.leader.publish.TopicAutoCreateGuard;
 import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.leader.retention.LogCapacity;
+import io.argosy.broker.leader.retention.LogRetention;
 import io.argosy.broker.leader.retention.PreTrimCopier;
+import io.argosy.broker.leader.retention.PreTrimHook;
 import io.argosy.broker.leader.retention.ReserveAllocator;
+import io.argosy.broker.leader.retention.RetentionConfig;
 import io.argosy.broker.leader.retention.TopicBacklogs;
+import io.argosy.broker.leader.retention.UnreadDeletionMonitor;
 import io.argosy.broker.leader.timer.DelayedMessageAdmission;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
@@ -111,6 +115,22 @@ public final class LeaderUnderTest {
         messageLog = new MessageLog(raft::log);
         proposals = new CommandProposer(raft, machine::result);
         bodies = new PendingMessageReader(waiting, messageLog);
+    }
+
+    /** Creates the retention of a log with a fixed capacity, for which no consumer group has expired. */
+    public LogRetention retention(long logBytesMax, int segmentBytes, PreTrimHook beforeTrim) {
+        LogCapacity capacity = LogCapacity.fixed(logBytesMax);
+        return new LogRetention(
+                raft,
+                messageLog,
+                state,
+                proposals,
+                reserves(capacity, group -> false),
+                new UnreadDeletionMonitor(progress, topics, queues, queues::trims, () -> 0),
+                beforeTrim,
+                copier(),
+                RetentionConfig.of(capacity, segmentBytes),
+                clock);
     }
 
     /** Does all its work on the calling thread. */

@@ -77,18 +77,7 @@ class SavedMessagesTest {
     }
 
     private LogRetention retention() {
-        LogCapacity capacity = LogCapacity.fixed(LOG_BYTES_MAX);
-        return new LogRetention(
-                leader.raft,
-                leader.messageLog,
-                leader.state,
-                leader.proposals,
-                leader.reserves(capacity, group -> false),
-                new UnreadDeletionMonitor(leader.progress, leader.topics, leader.queues, leader.queues::trims, () -> 0),
-                (deleted, full, then) -> beforeDeletion.execute(then),
-                leader.copier(),
-                RetentionConfig.of(capacity, 10_000),
-                leader.clock);
+        return leader.retention(LOG_BYTES_MAX, 10_000, (deleted, full, then) -> beforeDeletion.execute(then));
     }
 
     private long now() {

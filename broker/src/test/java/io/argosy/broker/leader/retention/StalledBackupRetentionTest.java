@@ -25,18 +25,8 @@ final class StalledBackupRetentionTest {
     private static final int PERCENT = LOG_BYTES_MAX / 100;
 
     private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
-    private final LogCapacity capacity = LogCapacity.fixed(LOG_BYTES_MAX);
-    private final LogRetention retention = new LogRetention(
-            leader.raft,
-            leader.messageLog,
-            leader.state,
-            leader.proposals,
-            leader.reserves(capacity, group -> false),
-            new UnreadDeletionMonitor(leader.progress, leader.topics, leader.queues, leader.queues::trims, () -> 0),
-            (deleted, full, then) -> then.run(),
-            leader.copier(),
-            RetentionConfig.of(capacity, 2 * PERCENT),
-            leader.clock);
+    private final LogRetention retention =
+            leader.retention(LOG_BYTES_MAX, 2 * PERCENT, (deleted, full, then) -> then.run());
 
     @BeforeEach
     void createTopicsAndEnableTheBackup() {
