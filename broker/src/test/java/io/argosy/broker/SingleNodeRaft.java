@@ -33,6 +33,7 @@ public final class SingleNodeRaft extends LoneRaft {
     private Optional<ProposeResult> refusal = Optional.empty();
     private boolean held;
     private long lostUpTo;
+    private long logBytes;
     private boolean applying;
     private boolean cached = true;
     private final Set<Object> readBuffers = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -50,7 +51,7 @@ public final class SingleNodeRaft extends LoneRaft {
     /** Replays what the state machine does not hold durably. */
     public SingleNodeRaft(StateMachine stateMachine, List<LogEntry> log) {
         this.stateMachine = stateMachine;
-        entries.addAll(log);
+        log.forEach(this::append);
         firstIndex = log.isEmpty() ? firstIndex : log.get(0).index();
         List<LogEntry> replay = log.stream()
                 .filter(entry -> entry.index() > stateMachine.durableAppliedIndex())
@@ -99,7 +100,8 @@ public final class SingleNodeRaft extends LoneRaft {
     /** Takes the log of another replica in place of its own, as after a snapshot; applies nothing. */
     public synchronized void fetch(List<LogEntry> log) {
         entries.clear();
-        entries.addAll(log);
+        logBytes = 0;
+        log.forEach(this::append);
         firstIndex = log.get(0).index();
     }
 
@@ -166,7 +168,7 @@ public final class SingleNodeRaft extends LoneRaft {
         synchronized (this) {
             entry = LogEntry.of(
                     firstIndex + entries.size(), term, EntryType.COMMAND, proposal.payload, proposal.payloadCrc);
-            entries.add(entry);
+            append(entry);
         }
         stateMachine.apply(List.of(entry));
         proposal.listener.accept(new ProposeResult.Committed(entry.index(), entry.term()));
@@ -179,6 +181,11 @@ public final class SingleNodeRaft extends LoneRaft {
                 : CompletableFuture.failedFuture(new NotLeaderException("told not to lead"));
     }
 
+    private void append(LogEntry entry) {
+        entries.add(entry);
+        logBytes += entry.frameBytes();
+    }
+
     private long lastIndex() {
         return firstIndex + entries.size() - 1;
     }
@@ -186,7 +193,7 @@ public final class SingleNodeRaft extends LoneRaft {
     @Override
     public synchronized RaftStatus status() {
         long last = lastIndex();
-        long bytes = entries.stream().mapToLong(LogEntry::frameBytes).sum();
+
         return status(
                 leading,
                 term,
@@ -194,7 +201,7 @@ public final class SingleNodeRaft extends LoneRaft {
                 firstIndex,
                 Math.max(last, inheritedIndex),
                 last,
-                bytes,
+                logBytes,
                 setRejectsWrites,
                 membership,
                 List.of());
@@ -213,7 +220,7 @@ public final class SingleNodeRaft extends LoneRaft {
     @Override
     public synchronized void trim(long upToIndex) {
         while (firstIndex <= upToIndex && !entries.isEmpty()) {
-            entries.remove(0);
+            logBytes -= entries.remove(0).frameBytes();
             firstIndex++;
         }
     }

@@ -32,7 +32,7 @@ class MutantListTest {
                 assertThat(next.takes(mutant, source)).isTrue();
             }
         }
-        rounds.parallelStream().forEach(Round::assertThatItCompiles);
+        rounds.forEach(Round::assertThatItCompiles);
     }
 
     @Test
@@ -52,7 +52,7 @@ class MutantListTest {
     private static final class Round {
 
         private final Map<String, String> sources = new HashMap<>();
-        private final List<Runnable> eachAlone = new ArrayList<>();
+        private final List<Map.Entry<Mutant, String>> taken = new ArrayList<>();
 
         boolean takes(Mutant mutant, String source) {
             String soFar = sources.getOrDefault(mutant.className(), source);
@@ -60,20 +60,26 @@ class MutantListTest {
                 return false;
             }
             sources.put(mutant.className(), mutant.applyTo(soFar));
-            eachAlone.add(() -> compile(Map.of(mutant.className(), mutant.applyTo(source))));
+            taken.add(Map.entry(mutant, source));
             return true;
         }
 
+        /** Two valid mutants may not compile together, so a round that fails is split until one mutant is left. */
         void assertThatItCompiles() {
             try {
-                compile(sources);
-            } catch (IllegalStateException oneIsWrongOrTwoDoNotGoTogether) {
-                eachAlone.forEach(Runnable::run);
+                assertThat(MutatedClasses.of("io.argosy.raft.", sources)).isNotNull();
+            } catch (IllegalStateException e) {
+                if (taken.size() == 1) {
+                    throw e;
+                }
+                int middle = taken.size() / 2;
+                for (var mutants : List.of(taken.subList(0, middle), taken.subList(middle, taken.size()))) {
+                    Round half = new Round();
+                    mutants.forEach(each -> assertThat(half.takes(each.getKey(), each.getValue()))
+                            .isTrue());
+                    half.assertThatItCompiles();
+                }
             }
-        }
-
-        private static void compile(Map<String, String> sources) {
-            assertThat(MutatedClasses.of("io.argosy.raft.", sources)).isNotNull();
         }
     }
 }

@@ -19,6 +19,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /**
  * What must hold whatever happens. Names as in docs/internals/raft-rules.md: E1 one leader per term, E2 log matching, E3 leader
@@ -69,7 +70,7 @@ final class Invariants {
     void restarted(SimulatedReplica replica) {
         int i = replica.position();
         RaftCore core = replica.core();
-        require(core.term() >= replica.disk().hardState().term(), replica, "E8 term after restart");
+        require(core.term() >= replica.disk().hardState().term(), replica, () -> "E8 term after restart");
         terms[i] = core.term();
         commits[i] = core.commitIndex();
         applied[i] = replica.appliedIndex();
@@ -80,11 +81,11 @@ final class Invariants {
     void turned(SimulatedReplica replica) {
         int i = replica.position();
         RaftCore core = replica.core();
-        require(core.term() >= terms[i], replica, "E8 term");
-        require(core.commitIndex() >= commits[i], replica, "E8 commit index");
-        require(core.commitIndex() <= core.lastIndex(), replica, "E9 commit index beyond the log");
-        require(replica.appliedIndex() <= core.commitIndex(), replica, "E9 applied beyond commit");
-        require(core.durableIndex() <= replica.disk().lastIndex(), replica, "E9 durable beyond the disk");
+        require(core.term() >= terms[i], replica, () -> "E8 term");
+        require(core.commitIndex() >= commits[i], replica, () -> "E8 commit index");
+        require(core.commitIndex() <= core.lastIndex(), replica, () -> "E9 commit index beyond the log");
+        require(replica.appliedIndex() <= core.commitIndex(), replica, () -> "E9 applied beyond commit");
+        require(core.durableIndex() <= replica.disk().lastIndex(), replica, () -> "E9 durable beyond the disk");
         terms[i] = core.term();
         commits[i] = core.commitIndex();
         noteCommitted(replica);
@@ -101,13 +102,14 @@ final class Invariants {
         RaftCore core = replica.core();
         String name = "replica " + replica.id() + " from " + cluster.describeNow();
         String other = leaders.putIfAbsent(core.term(), name);
-        require(other == null, replica, "E1 two leaders in term " + core.term() + ": " + other);
-        for (int index = 1; index <= committed.size(); index++) {
+        require(other == null, replica, () -> "E1 two leaders in term " + core.term() + ": " + other);
+        for (int i = 1; i <= committed.size(); i++) {
+            int index = i;
             require(
                     index <= replica.written().size()
                             && same(replica.written().get(index - 1), committed.get(index - 1)),
                     replica,
-                    "E3 leader lacks committed entry " + index);
+                    () -> "E3 leader lacks committed entry " + index);
         }
     }
 
@@ -116,7 +118,10 @@ final class Invariants {
         while (committed.size() < commit) {
             int index = committed.size() + 1;
             LogEntry entry = replica.written().get(index - 1);
-            require(isDurableOnAMajority(replica, entry), replica, "E6 " + entry + " is not durable on a majority");
+            require(
+                    isDurableOnAMajority(replica, entry),
+                    replica,
+                    () -> "E6 " + entry + " is not durable on a majority");
             committed.add(entry);
             if (entry.type() == EntryType.CONFIG) {
                 memberships.add(Membership.decode(entry.payload()));
@@ -164,30 +169,33 @@ final class Invariants {
 
     void applied(SimulatedReplica replica, LogEntry entry) {
         int i = replica.position();
-        require(entry.index() == applied[i] + 1, replica, "E8 applied " + entry + " after " + applied[i]);
+        require(entry.index() == applied[i] + 1, replica, () -> "E8 applied " + entry + " after " + applied[i]);
         applied[i] = entry.index();
-        require(replica.disk().holds(entry.index(), entry.term()), replica, "R41 applied before durable " + entry);
+        require(
+                replica.disk().holds(entry.index(), entry.term()),
+                replica,
+                () -> "R41 applied before durable " + entry);
         noteCommitted(replica);
         require(
                 same(entry, committed.get((int) entry.index() - 1)),
                 replica,
-                "E4 applied " + entry + " but committed is " + committed.get((int) entry.index() - 1));
+                () -> "E4 applied " + entry + " but committed is " + committed.get((int) entry.index() - 1));
     }
 
     void persisting(SimulatedReplica replica, PersistRequest persist) {
         if (persist.truncateFrom().isPresent()) {
             long from = persist.truncateFrom().getAsLong();
-            require(from > commits[replica.position()], replica, "R17 truncation from " + from);
+            require(from > commits[replica.position()], replica, () -> "R17 truncation from " + from);
             require(
                     !leading[replica.position()].equals(persist.term() + "/" + replica.id()),
                     replica,
-                    "E5 leader truncates from " + from);
+                    () -> "E5 leader truncates from " + from);
         }
     }
 
     void synced(SimulatedReplica replica) {
         long last = Math.min(replica.disk().lastIndex(), committed.size());
-        require(last >= replica.disk().flushedAppliedIndex(), replica, "E4 applied entries left the disk");
+        require(last >= replica.disk().flushedAppliedIndex(), replica, () -> "E4 applied entries left the disk");
     }
 
     void sent(SimulatedReplica replica, ReplicaId to, RaftMessage message) {
@@ -197,12 +205,15 @@ final class Invariants {
         } else if (message instanceof VoteResponse m && !m.preVote() && m.granted()) {
             vote(replica, m.term(), to);
         } else if (message instanceof AppendResponse m) {
-            require(durable.term() >= m.term(), replica, "R1 answer of term " + m.term() + " is not durable");
+            require(durable.term() >= m.term(), replica, () -> "R1 answer of term " + m.term() + " is not durable");
             if (!m.rejected() && durable.term() == m.term()) {
-                require(m.index() <= replica.disk().lastIndex(), replica, "E9 acknowledged beyond the disk: " + m);
+                require(
+                        m.index() <= replica.disk().lastIndex(),
+                        replica,
+                        () -> "E9 acknowledged beyond the disk: " + m);
             }
         } else if (message instanceof HeartbeatResponse m) {
-            require(m.durableIndex() <= replica.disk().lastIndex(), replica, "E9 durable claim: " + m);
+            require(m.durableIndex() <= replica.disk().lastIndex(), replica, () -> "E9 durable claim: " + m);
         }
     }
 
@@ -213,9 +224,12 @@ final class Invariants {
                         || (durable.term() == term
                                 && durable.votedFor().filter(candidate::equals).isPresent()),
                 replica,
-                "R1 vote for " + candidate + " in term " + term + " but durable is " + durable);
+                () -> "R1 vote for " + candidate + " in term " + term + " but durable is " + durable);
         ReplicaId earlier = votes.putIfAbsent(replica.id() + "/" + term, candidate);
-        require(earlier == null || earlier.equals(candidate), replica, "E7 votes for " + earlier + " and " + candidate);
+        require(
+                earlier == null || earlier.equals(candidate),
+                replica,
+                () -> "E7 votes for " + earlier + " and " + candidate);
     }
 
     void readBegan(SimulatedReplica replica, long context) {
@@ -224,13 +238,13 @@ final class Invariants {
 
     void readConfirmed(SimulatedReplica replica, ReadReady ready) {
         Long floor = readFloors.remove(replica.id() + "/" + ready.context());
-        require(floor != null, replica, "R44 read answered twice: " + ready);
-        require(floor != null && ready.index() >= floor, replica, "R44 stale read " + ready + " below " + floor);
+        require(floor != null, replica, () -> "R44 read answered twice: " + ready);
+        require(floor != null && ready.index() >= floor, replica, () -> "R44 stale read " + ready + " below " + floor);
         readsConfirmed++;
     }
 
     void readFailed(SimulatedReplica replica, long context) {
-        require(readFloors.remove(replica.id() + "/" + context) != null, replica, "R44 read failed twice");
+        require(readFloors.remove(replica.id() + "/" + context) != null, replica, () -> "R44 read failed twice");
     }
 
     /** E2 over all disks; costs their size, so it is not run after every event. */
@@ -242,10 +256,14 @@ final class Invariants {
                 SimulatedDisk left = all.get(a).disk();
                 SimulatedDisk right = all.get(b).disk();
                 for (long i = Math.min(left.lastIndex(), right.lastIndex()); i >= 1; i--) {
+                    long index = i;
                     boolean sameTerm = left.get(i).term() == right.get(i).term();
-                    require(sameTerm || !sameFromHere, all.get(a), "E2 logs differ below a match at " + i);
+                    require(sameTerm || !sameFromHere, all.get(a), () -> "E2 logs differ below a match at " + index);
                     sameFromHere |= sameTerm;
-                    require(!sameTerm || same(left.get(i), right.get(i)), all.get(a), "E2 entry " + i + " differs");
+                    require(
+                            !sameTerm || same(left.get(i), right.get(i)),
+                            all.get(a),
+                            () -> "E2 entry " + index + " differs");
                 }
             }
         }
@@ -259,9 +277,10 @@ final class Invariants {
                         && a.payloadCrc() == b.payloadCrc());
     }
 
-    private void require(boolean holds, SimulatedReplica replica, String rule) {
+    /** The message is built only on failure, because building it costs far more than the check. */
+    private void require(boolean holds, SimulatedReplica replica, Supplier<String> rule) {
         if (!holds) {
-            throw new AssertionError(rule + " at replica " + replica.id() + "; " + cluster.describeNow());
+            throw new AssertionError(rule.get() + " at replica " + replica.id() + "; " + cluster.describeNow());
         }
     }
 }

@@ -13,10 +13,12 @@ import io.argosy.archive.InMemoryStore;
 import io.argosy.archive.InMemoryStore.Fault;
 import io.argosy.archive.JournalHead;
 import io.argosy.broker.state.command.ConfigureBackup.Action;
+import io.argosy.broker.state.command.RecordAuditEvent;
 import io.argosy.broker.state.command.TrimLog;
 import io.argosy.proto.v1.BackupInfo.State;
 import io.argosy.raft.LogEntry;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
@@ -42,7 +44,9 @@ final class BusyLogBackupTest {
 
     private long write(int bytes) {
         for (int written = 0; written < bytes; written += ENTRY_BYTES) {
-            replica.commit(replica.change(ENTRY_BYTES));
+            // The outcome of an unknown audit event fills the log without changing the state.
+            long unknownEvent = Long.MAX_VALUE - replica.raft.status().lastIndex();
+            replica.commit(new RecordAuditEvent(replica.millis(), unknownEvent, ByteBuffer.allocate(ENTRY_BYTES)));
         }
         return replica.raft.status().appliedIndex();
     }

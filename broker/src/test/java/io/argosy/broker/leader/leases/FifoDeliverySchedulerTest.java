@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.leases;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
@@ -8,13 +9,17 @@ import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.wire.testing.LongRun;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -38,8 +43,8 @@ class FifoDeliverySchedulerTest extends SubscriptionAlone {
     private long nonce;
     private long nowMillis = 1;
     private int left = MESSAGES;
-    /** All before it are acknowledged. */
-    private int firstOpen;
+    /** The unacknowledged offsets of each message group. */
+    private final Map<Integer, NavigableSet<Long>> unackedByHash = new HashMap<>();
 
     private SubscriptionDispatcher subscription() {
         return subscription.orElseThrow();
@@ -73,6 +78,9 @@ class FifoDeliverySchedulerTest extends SubscriptionAlone {
         for (int offset = 0; offset < MESSAGES; offset++) {
             // A hash of 0 is a message without a group; some groups are rare.
             hashes[offset] = Math.min(random.nextInt(groups + 1), random.nextInt(groups + 1));
+            unackedByHash
+                    .computeIfAbsent(hashes[offset], hash -> new TreeSet<>())
+                    .add((long) offset);
         }
         lead(new QueueProgress());
 
@@ -159,13 +167,7 @@ class FifoDeliverySchedulerTest extends SubscriptionAlone {
             }
         }
         Set<Long> offsets = answer.stream().map(ReceiptHandle::offset).collect(Collectors.toSet());
-        answer.forEach(handle -> {
-            assertThat(acked[(int) handle.offset()]).isFalse();
-            assertThat(hands.containsKey(handle.offset())).isFalse();
-            if (hashes[(int) handle.offset()] != 0) {
-                expectThatItsTurnHasCome(handle.offset(), offsets);
-            }
-        });
+        expectThatTheirTurnHasCome(offsets);
         if (random.nextInt(10) == 0) {
             handOut.slices().forEach(slice -> subscription().held.undo(0, slice.first(), slice.count(), slice.lease()));
         } else {
@@ -174,32 +176,51 @@ class FifoDeliverySchedulerTest extends SubscriptionAlone {
         return answer.size();
     }
 
-    private void expectThatItsTurnHasCome(long offset, Set<Long> answer) {
-        int hash = hashes[(int) offset];
-        for (long held : hands.keySet()) {
-            if (hashes[(int) held] == hash) {
-                throw new AssertionError(offset + " came while " + held + " is held");
+    /** Runs for millions of offsets, so it creates no assertion objects. */
+    private void expectThatTheirTurnHasCome(Set<Long> answer) {
+        BitSet groups = new BitSet();
+        for (long offset : answer) {
+            if (acked[(int) offset] || hands.containsKey(offset)) {
+                throw new AssertionError(offset + " came although it is acknowledged or held");
+            }
+            if (hashes[(int) offset] != 0) {
+                groups.set(hashes[(int) offset]);
+                // A predecessor in the same response has its own predecessor checked by this loop.
+                Long before = unackedInGroupOf(offset).lower(offset);
+                if (before != null && !answer.contains(before)) {
+                    throw new AssertionError(offset + " came before " + before);
+                }
             }
         }
-        while (acked[firstOpen]) {
-            firstOpen++;
-        }
-        for (int before = firstOpen; before < offset; before++) {
-            if (hashes[before] == hash && !acked[before] && !answer.contains((long) before)) {
-                throw new AssertionError(offset + " came before " + before);
+        if (!groups.isEmpty()) {
+            for (long held : hands.keySet()) {
+                if (groups.get(hashes[(int) held])) {
+                    throw new AssertionError(answer + " came while " + held + " is held");
+                }
             }
         }
     }
 
+    private NavigableSet<Long> unackedInGroupOf(long offset) {
+        return requireNonNull(unackedByHash.get(hashes[(int) offset]));
+    }
+
+    private void markAcknowledged(long offset) {
+        acked[(int) offset] = true;
+        unackedInGroupOf(offset).remove(offset);
+        left--;
+    }
+
     private void acknowledgeOne() {
         if (!hands.isEmpty()) {
-            List<ReceiptHandle> all = List.copyOf(hands.values());
-            ReceiptHandle handle = all.get(random.nextInt(all.size()));
+            ReceiptHandle handle = hands.values().stream()
+                    .skip(random.nextInt(hands.size()))
+                    .findFirst()
+                    .orElseThrow();
             assertThat(subscription().held.validate(handle, nowMillis)).isEqualTo(LeaseTable.HandleStatus.VALID);
             subscription().held.ack(handle);
             hands.remove(handle.offset());
-            acked[(int) handle.offset()] = true;
-            left--;
+            markAcknowledged(handle.offset());
         }
     }
 
@@ -213,8 +234,7 @@ class FifoDeliverySchedulerTest extends SubscriptionAlone {
             subscription().held.reserve(0, offset, nowMillis + HELD_MILLIS);
             if (random.nextBoolean()) {
                 subscription().held.moved(0, offset);
-                acked[(int) offset] = true;
-                left--;
+                markAcknowledged(offset);
             }
         }
     }

@@ -18,14 +18,24 @@ import java.util.function.LongToIntFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What a leader knows of one queue with over a million messages, in the memory that a heap of 256 MiB gives. */
+/** The memory that a leader needs for one queue whose backlog exceeds {@link ConsumeConfig#spanMax}. */
 class LongBacklogsTest extends SubscriptionAlone {
 
+    /** The ordinary run divides the span, the backlog and the memory bounds that depend on them by this factor. */
+    private static final int SCALE = LongRun.ENABLED ? 1 : 4;
+
+    private static final ConsumeConfig CONFIG = new ConsumeConfig(
+            ConsumeConfig.DEFAULT.spanMax() / SCALE,
+            ConsumeConfig.DEFAULT.leasesMax(),
+            ConsumeConfig.DEFAULT.parkedPerKeyMax(),
+            ConsumeConfig.DEFAULT.parkedMax(),
+            false);
+
     /** More than are handed out above a queue's base when memory is short. */
-    private static final int MESSAGES = LongRun.ENABLED ? 3_000_000 : 1_100_000;
+    private static final int MESSAGES = LongRun.ENABLED ? 3_000_000 : 1_100_000 / SCALE;
 
     /** For tests whose bounds are proportional to the length of the backlog. */
-    private static final int FEWER_MESSAGES = LongRun.ENABLED ? MESSAGES : MESSAGES / 5;
+    private static final int FEWER_MESSAGES = LongRun.ENABLED ? MESSAGES : 220_000;
 
     private static final int LOOK_MESSAGES = 65_536;
     private static final int LOOK_GROUPS = 4096;
@@ -50,7 +60,7 @@ class LongBacklogsTest extends SubscriptionAlone {
     }
 
     private SubscriptionDispatcher withBacklog(boolean inOrder, int messages) {
-        SubscriptionDispatcher opened = subscription(inOrder, memory);
+        SubscriptionDispatcher opened = subscription(inOrder, memory, CONFIG);
         opened.open(0, new QueueProgress(), messages, 0);
         return opened;
     }
@@ -135,7 +145,7 @@ class LongBacklogsTest extends SubscriptionAlone {
 
         assertThat(others).isEqualTo(MESSAGES - 1);
         assertThat(base()).isZero();
-        assertThat(memory.of(Use.ACKNOWLEDGED_MESSAGES).bytes()).isLessThan(100_000);
+        assertThat(memory.of(Use.ACKNOWLEDGED_MESSAGES).bytes()).isLessThan(100_000 / SCALE);
         ack(stuck);
         assertThat(base()).isEqualTo(MESSAGES);
         assertThat(memory.of(Use.ACKNOWLEDGED_MESSAGES).bytes()).isZero();
@@ -152,17 +162,18 @@ class LongBacklogsTest extends SubscriptionAlone {
         }
 
         assertThat(found).isEqualTo(MESSAGES / 10_000);
-        assertThat(memory.of(Use.FILTERED_MESSAGES).bytes()).isLessThan(1 << 20);
+        assertThat(memory.of(Use.FILTERED_MESSAGES).bytes()).isLessThan((1 << 20) / SCALE);
     }
 
-    /** One message of "other" comes after each million of "stuck". */
+    /** One message of "other" comes after each long run of "stuck". */
     @Test
     void oneStuckMessageGroupHoldsUpNoOther() {
-        groupHash = offset -> offset % 1_000_000 == 999_999 ? 2 : 1;
+        int run = 1_000_000 / SCALE;
+        groupHash = offset -> offset % run == run - 1 ? 2 : 1;
         subscription = subscription(true);
         List<ReceiptHandle> stuck = take("slow", MessageFilter.ALL, 1);
 
-        for (long offset = 999_999; offset < MESSAGES; offset += 1_000_000) {
+        for (long offset = run - 1; offset < MESSAGES; offset += run) {
             List<ReceiptHandle> other = take("c", MessageFilter.ALL, 1);
             assertThat(other).extracting(ReceiptHandle::offset).containsExactly(offset);
             ack(other);
@@ -247,7 +258,7 @@ class LongBacklogsTest extends SubscriptionAlone {
     @Test
     void messagesForAnAbsentConsumerAreDroppedBeforeTheirMemoryBlocksOthers() {
         subscription.close();
-        memory = new LeaderMemoryBudget(300_000);
+        memory = new LeaderMemoryBudget(300_000 / SCALE);
         subscription = subscription(false);
         absent = Set.of(EVEN);
 
@@ -261,7 +272,7 @@ class LongBacklogsTest extends SubscriptionAlone {
         assertThat(keptFrom).isPositive();
         assertThat(base()).isGreaterThanOrEqualTo(keptFrom);
         absent = Set.of();
-        assertThat(workOnAll(EVEN)).isGreaterThan(ConsumeConfig.DEFAULT.spanMax() / 4);
+        assertThat(workOnAll(EVEN)).isGreaterThan(CONFIG.spanMax() / 4);
     }
 
     @Test

@@ -20,22 +20,16 @@ abstract class SubscriptionAlone implements SubscriptionFilters.FilterEnvironmen
 
     /** Of one queue, not yet open. */
     final SubscriptionDispatcher subscription(boolean inOrder, LeaderMemoryBudget memory) {
+        return subscription(inOrder, memory, ConsumeConfig.DEFAULT);
+    }
+
+    final SubscriptionDispatcher subscription(boolean inOrder, LeaderMemoryBudget memory, ConsumeConfig config) {
         ConsumerCrashTracker consumers = new ConsumerCrashTracker(new ManualLoop(), client -> false);
         List.of("c", "slow", "fast").forEach(consumers::polled);
         FailingConsumerBackoff outage =
                 new FailingConsumerBackoff("g", "t", () -> false, consumers::steadyMillis, new ManualLoop());
         return new SubscriptionDispatcher(
-                "g",
-                1,
-                1,
-                inOrder,
-                ConsumeConfig.DEFAULT,
-                memory,
-                (queue, change) -> {},
-                this,
-                this,
-                outage,
-                consumers);
+                "g", 1, 1, inOrder, config, memory, (queue, change) -> {}, this, this, outage, consumers);
     }
 
     @Override

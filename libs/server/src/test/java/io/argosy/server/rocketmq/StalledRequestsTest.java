@@ -44,12 +44,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class StalledRequestsTest {
 
     private static final int BUDGET_BYTES = 32 << 20;
+    private static final int RESPONSE_BUDGET_BYTES = 10 << 20;
     private static final int STREAMS = 2_000;
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final String SEND =
             MessagingServiceGrpc.getSendMessageMethod().getFullMethodName();
 
-    private final ClientLimits limits = ClientLimits.of(BUDGET_BYTES, BUDGET_BYTES, 100);
+    private final ClientLimits limits = ClientLimits.of(BUDGET_BYTES, RESPONSE_BUDGET_BYTES, 100);
     private Server server;
     private ManagedChannel channel;
 
@@ -124,7 +125,7 @@ final class StalledRequestsTest {
             for (int i = 0; i < STREAMS; i++) {
                 stalled.open(SEND, Map.of("x-mq-client-id", caller), announcedBytes);
             }
-            await().atMost(PATIENCE).until(() -> stalled.ended() > STREAMS / 2);
+            await().until(() -> stalled.ended() > STREAMS / 2);
 
             assertThat(send("shop", 1)).isEqualTo(Code.OK);
             assertThat(send("shop", ClientListenerFactory.BODY_BYTES_MAX)).isEqualTo(Code.OK);
@@ -132,7 +133,7 @@ final class StalledRequestsTest {
             assertThat(limits.requests().taken())
                     .isLessThanOrEqualTo(BUDGET_BYTES * 9L / 16 + ClientListenerFactory.REQUEST_BYTES_MAX);
         }
-        await().atMost(PATIENCE).until(() -> limits.requests().taken() == 0);
+        await().until(() -> limits.requests().taken() == 0);
     }
 
     @Test
@@ -144,22 +145,22 @@ final class StalledRequestsTest {
                 stalled.open(SEND, Map.of("x-mq-client-id", "keyless"), 60_000);
                 stalled.open(telemetry, Map.of(), 60_000);
             }
-            await().atMost(PATIENCE).until(() -> stalled.ended() > 150);
+            await().until(() -> stalled.ended() > 150);
             assertThat(limits.requests().taken()).isZero();
 
-            await().atMost(PATIENCE).until(() -> stalled.ended() == 300);
+            await().until(() -> stalled.ended() == 300);
         }
     }
 
     @Test
     void aCallerThatReadsNoResponsesCannotKeepEverMoreStreamsOpen() throws Exception {
-        int streamsMax = BUDGET_BYTES / UnreadResponseCounter.STREAM_BYTES;
+        int streamsMax = RESPONSE_BUDGET_BYTES / UnreadResponseCounter.STREAM_BYTES;
         try (StalledStreams stalled = new StalledStreams(server.getPort())) {
             for (int i = 0; i < streamsMax + STREAMS; i++) {
                 stalled.open(SEND, Map.of("x-mq-client-id", "tenant"), Integer.MAX_VALUE);
             }
 
-            await().atMost(PATIENCE).until(() -> stalled.ended() >= STREAMS - 1);
+            await().until(() -> stalled.ended() >= STREAMS - 1);
             assertThat(send("shop", 1)).isEqualTo(Code.OK);
         }
     }
@@ -174,7 +175,7 @@ final class StalledRequestsTest {
         try (StalledStreams stalled = new StalledStreams(server.getPort())) {
             stalled.open(SEND, Map.of("x-mq-client-id", "tenant"), 0, 16_000_000);
 
-            await().atMost(PATIENCE).until(() -> stalled.ended() == 1);
+            await().until(() -> stalled.ended() == 1);
         }
     }
 }
