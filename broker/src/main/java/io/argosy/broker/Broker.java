@@ -82,14 +82,12 @@ public final class Broker implements AutoCloseable {
     public static Broker start(BrokerConfig config, Duration passed, FatalErrorHandler failure) {
         BrokerContext ground = new BrokerContext(config, InstantSource.system(), failure);
         ground.clock.advance(passed);
-        return ComponentLifecycle.start(
-                lifecycle -> new Broker(ground, Optional.empty(), new FileSystemDisk(), lifecycle));
+        return start(ground, new FileSystemDisk());
     }
 
-    /** Starts a broker with a disk and a clock into which tests can inject faults. */
-    static Broker start(BrokerConfig config, Disk disk, InstantSource clock, FatalErrorHandler failure) {
-        return ComponentLifecycle.start(
-                lifecycle -> new Broker(new BrokerContext(config, clock, failure), Optional.empty(), disk, lifecycle));
+    /** Starts a broker with clocks, limits and a disk that tests can replace. */
+    static Broker start(BrokerContext context, Disk disk) {
+        return ComponentLifecycle.start(lifecycle -> new Broker(context, Optional.empty(), disk, lifecycle));
     }
 
     /**

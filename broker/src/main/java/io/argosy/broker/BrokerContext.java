@@ -1,5 +1,6 @@
 package io.argosy.broker;
 
+import io.argosy.broker.protocol.stream.ProduceLimits;
 import io.argosy.broker.state.store.StoreClosedException;
 import io.argosy.raft.MajorityWallClock;
 import io.argosy.raft.RaftConfig;
@@ -29,7 +30,8 @@ final class BrokerContext {
     final BrokerConfig config;
     final ReplicaId self;
     final RaftConfig raftConfig;
-    final LongSupplier nanoClock = System::nanoTime;
+    final LongSupplier nanoClock;
+    final ProduceLimits produceLimits;
     final MajorityWallClock clock;
     final SecureRandom random = new SecureRandom();
     final ClusterSecret secret;
@@ -45,6 +47,17 @@ final class BrokerContext {
      * @throws ServerStartException if a file is unusable
      */
     BrokerContext(BrokerConfig config, InstantSource wallClock, FatalErrorHandler failure) {
+        this(config, wallClock, System::nanoTime, ProduceLimits.DEFAULT, failure);
+    }
+
+    BrokerContext(
+            BrokerConfig config,
+            InstantSource wallClock,
+            LongSupplier nanoClock,
+            ProduceLimits produceLimits,
+            FatalErrorHandler failure) {
+        this.nanoClock = nanoClock;
+        this.produceLimits = produceLimits;
         this.config = config;
         this.self = new ReplicaId(config.replica());
         this.raftConfig = config.raftConfig();

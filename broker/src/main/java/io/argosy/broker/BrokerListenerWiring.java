@@ -153,7 +153,13 @@ final class BrokerListenerWiring {
         ProduceRelayConnections relays =
                 lifecycle.add("produce relays", new ProduceRelayConnections(directory::peer, ground.prover));
         bulk = new ProduceFetchService(
-                fetching, ground.self, this::replicas, relays, replica.clientLimits, metrics.produce());
+                fetching,
+                ground.self,
+                this::replicas,
+                relays,
+                replica.clientLimits,
+                ground.produceLimits,
+                metrics.produce());
         metrics.gauge(
                 "argosy.produce.bytes",
                 "Bytes of batches from Argosy Java producers that are not acknowledged yet",
@@ -464,6 +470,7 @@ final class BrokerListenerWiring {
                 limits.deadlineMargin(),
                 config.memory().heldCallsBytes(),
                 limits.pauseMin(),
-                limits.pauseMax());
+                limits.pauseMax(),
+                limits.leaderlessMax());
     }
 }

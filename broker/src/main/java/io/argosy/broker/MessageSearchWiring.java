@@ -35,6 +35,7 @@ final class MessageSearchWiring implements AdminDependencies.MessageLookup {
                         node,
                         replica.messageLog,
                         ground.clock,
+                        ground.nanoClock,
                         replica.folder.disk,
                         ground.config.dataFolder().resolve("query")));
         messages = new MessageSearch(

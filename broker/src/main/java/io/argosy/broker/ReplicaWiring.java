@@ -127,7 +127,7 @@ final class ReplicaWiring {
                         ground.prover,
                         config.registrationHeartbeat(),
                         config.dataFolder()));
-        rights = new ClientAuthorizer(ground.secret, ground.clock);
+        rights = new ClientAuthorizer(ground.secret, ground.clock, ground.nanoClock);
         rights.openToEverybody(config.openToEverybody());
         rights.follow(state.settings());
         namespaces.follow(state.settings());
@@ -135,7 +135,7 @@ final class ReplicaWiring {
         quotas.follow(state.settings());
         loops = lifecycle.add(
                 "loops", new ThreadedLoopFactory(ground.self.toString(), ground.nanoClock, ground::onFatalError));
-        timers = lifecycle.add("timers", new SystemTimeScheduler("client-timers-" + ground.self));
+        timers = lifecycle.add("timers", new SystemTimeScheduler("client-timers-" + ground.self, ground.nanoClock));
     }
 
     /**

@@ -3,6 +3,7 @@ package io.argosy.broker;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static io.argosy.broker.ProductionClasses.CLASSES;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.leader.core.CommandProposer;
 import java.io.File;
@@ -92,6 +93,16 @@ class BrokerArchitectureTest {
                 .dependOnClassesThat()
                 .belongToAnyOf(CommandProposer.class)
                 .check(CLASSES);
+    }
+
+    /** Components receive the clock, so that tests can control it. The doctor measures the real disk. */
+    @Test
+    void onlyTheContextAndTheDoctorReadTheMonotonicSystemClock() {
+        assertThat(CLASSES.stream()
+                        .flatMap(type -> type.getAccessesFromSelf().stream())
+                        .filter(access -> access.getTarget().getFullName().equals("java.lang.System.nanoTime()"))
+                        .map(access -> access.getOriginOwner().getName()))
+                .containsOnly(BrokerContext.class.getName(), BrokerDoctor.class.getName());
     }
 
     /** Applying the same entries must produce the same bytes on every replica and after every restart. */

@@ -32,7 +32,6 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -45,8 +44,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A whole group and a name server, driven as users and operators do. */
 final class BrokerClusterTest {
-
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     @TempDir
     private static Path folder;
@@ -106,13 +103,12 @@ final class BrokerClusterTest {
                 .isEqualTo(AdminCode.ADMIN_CODE_ALREADY_EXISTS);
         for (int replica = 1; replica <= 3; replica++) {
             int asked = replica;
-            await().atMost(PATIENCE)
-                    .untilAsserted(() -> assertThat(admin(asked)
-                                    .describeTopic(DescribeTopicRequest.newBuilder()
-                                            .setName("bills")
-                                            .build())
-                                    .getQueuesCount())
-                            .isEqualTo(4));
+            await().untilAsserted(() -> assertThat(admin(asked)
+                            .describeTopic(DescribeTopicRequest.newBuilder()
+                                    .setName("bills")
+                                    .build())
+                            .getQueuesCount())
+                    .isEqualTo(4));
         }
         assertThat(admin.listTopics(ListTopicsRequest.getDefaultInstance()).getTopicsList())
                 .anyMatch(topic -> topic.getName().equals("bills"));
@@ -161,10 +157,9 @@ final class BrokerClusterTest {
     private static void awaitNewestLevel() throws Exception {
         for (int replica = 1; replica <= 3; replica++) {
             AdminGrpc.AdminBlockingStub admin = admin(replica);
-            await().atMost(PATIENCE)
-                    .untilAsserted(() -> assertThat(admin.describeReplica(DescribeReplicaRequest.getDefaultInstance())
-                                    .getFeatureLevelInForce())
-                            .isEqualTo(Feature.LEVEL_SUPPORTED));
+            await().untilAsserted(() -> assertThat(admin.describeReplica(DescribeReplicaRequest.getDefaultInstance())
+                            .getFeatureLevelInForce())
+                    .isEqualTo(Feature.LEVEL_SUPPORTED));
         }
     }
 
@@ -188,7 +183,7 @@ final class BrokerClusterTest {
         for (String address :
                 List.of(cluster.endpoints(), cluster.broker(1).clientAddress().toString())) {
             ManagedChannel channel = channel(HostPort.parse(address));
-            await().atMost(PATIENCE).untilAsserted(() -> {
+            await().untilAsserted(() -> {
                 GroupView group = ClusterGrpc.newBlockingStub(channel)
                         .describeCluster(DescribeClusterRequest.getDefaultInstance())
                         .getGroups(0);
@@ -201,8 +196,7 @@ final class BrokerClusterTest {
     @Test
     void readyReplicaSaysSoAndShowsItsMetrics() throws Exception {
         int leader = cluster.awaitLeader();
-        await().atMost(PATIENCE)
-                .untilAsserted(
+        await().untilAsserted(
                         () -> assertThat(ops(leader, "/readyz").statusCode()).isEqualTo(200));
 
         assertThat(ops(leader, "/metrics").body())
@@ -239,7 +233,7 @@ final class BrokerClusterTest {
             orders.send(producer, 0, 1);
         }
         orders.receive(1);
-        new SharedTable(cluster, 3)
+        new SharedTable(cluster)
                 .replace(ClusterSettings.newBuilder()
                         .addUsers(User.newBuilder().setName("shop").setMessagesIn(1))
                         .build());
@@ -251,7 +245,7 @@ final class BrokerClusterTest {
 
         for (int replica = 1; replica <= 3; replica++) {
             int asked = replica;
-            await().atMost(PATIENCE).untilAsserted(() -> {
+            await().untilAsserted(() -> {
                 ServedMetrics served = ServedMetrics.of(ops(asked, "/metrics").body() + ofNameServer);
                 documented.forEach((metric, labels) -> assertThat(served.labels(metric))
                         .as(metric)

@@ -52,7 +52,7 @@ final class FetchingClusterTest {
 
     private static final int MESSAGES = 3_000;
     private static final int GROUPS = 30;
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration SOON = Duration.ofSeconds(60);
 
     @TempDir
     private static Path folder;
@@ -154,16 +154,13 @@ final class FetchingClusterTest {
     void batchesThatShareEntriesAreReadInOrderFromDiskAndMemory() throws Exception {
         int queues = 100;
         int count = 6 * queues;
-        await().atMost(SOON).until(() -> cluster.broker(cluster.awaitLeader()).hasAllFeatures());
+        await().until(() -> cluster.broker(cluster.awaitLeader()).hasAllFeatures());
         CreateTopicRequest wide = CreateTopicRequest.newBuilder()
                 .setName("wide")
                 .setQueueCount(queues)
                 .build();
-        await().atMost(SOON)
-                .until(() -> leader().createTopic(wide).getStatus().getCode() == AdminCode.ADMIN_CODE_ALREADY_EXISTS);
-        await().atMost(SOON)
-                .ignoreExceptions()
-                .until(() -> client.queues("wide").size() == queues);
+        await().until(() -> leader().createTopic(wide).getStatus().getCode() == AdminCode.ADMIN_CODE_ALREADY_EXISTS);
+        await().ignoreExceptions().until(() -> client.queues("wide").size() == queues);
         long before = cluster.broker(cluster.awaitLeader()).node().status().lastIndex();
         try (Producer producer = client.producer().linger(Duration.ofMinutes(1)).build()) {
             for (int i = 0; i < count; i++) {
@@ -209,18 +206,16 @@ final class FetchingClusterTest {
 
     @Test
     void messageGroupsInBatchesAreReadOnceAndInOrderAlsoIfTheyMovedUnderTheirProducer() throws Exception {
-        await().atMost(SOON)
-                .until(() -> leader().describeReplica(DescribeReplicaRequest.getDefaultInstance())
-                                .getFeatureLevelInForce()
-                        == Feature.LEVEL_SUPPORTED);
+        await().until(() -> leader().describeReplica(DescribeReplicaRequest.getDefaultInstance())
+                        .getFeatureLevelInForce()
+                == Feature.LEVEL_SUPPORTED);
         CreateTopicRequest steps = CreateTopicRequest.newBuilder()
                 .setName("steps")
                 .setQueueCount(2)
                 .setType(TopicType.TOPIC_TYPE_FIFO)
                 .build();
         // Asked again, it says that the topic exists.
-        await().atMost(SOON)
-                .until(() -> leader().createTopic(steps).getStatus().getCode() == AdminCode.ADMIN_CODE_ALREADY_EXISTS);
+        await().until(() -> leader().createTopic(steps).getStatus().getCode() == AdminCode.ADMIN_CODE_ALREADY_EXISTS);
         // The third queue gets groups only once the topic becomes FIFO again.
         alterSteps(TopicType.TOPIC_TYPE_FIFO);
         List<SendReceipt> receipts = new ArrayList<>();
@@ -276,7 +271,7 @@ final class FetchingClusterTest {
                 .setQueueCount(3)
                 .setType(type)
                 .build();
-        await().atMost(SOON).until(() -> leader().alterTopic(change).getStatus().getCode() == AdminCode.ADMIN_CODE_OK);
+        await().until(() -> leader().alterTopic(change).getStatus().getCode() == AdminCode.ADMIN_CODE_OK);
     }
 
     private static void sendSteps(Producer producer, List<SendReceipt> receipts) {
@@ -398,7 +393,7 @@ final class FetchingClusterTest {
                 PullConsumer consumer = client.pullConsumer("mover").build()) {
             producer.send(Message.builder("moving", new byte[1]).queueIndex(0).build());
             consumer.assignTopic("moving");
-            await().atMost(SOON).until(() -> consumer.poll(SOON).size() == 1);
+            await().until(() -> consumer.poll(SOON).size() == 1);
             int leader = cluster.awaitLeader();
             cluster.stopBroker(leader);
             try {

@@ -36,7 +36,8 @@ final class FullDiskStartTest {
             }
         };
 
-        assertThatThrownBy(() -> Broker.start(config, full, InstantSource.system(), (exitCode, cause) -> {}))
+        assertThatThrownBy(() ->
+                        Broker.start(new BrokerContext(config, InstantSource.system(), (exitCode, cause) -> {}), full))
                 .isInstanceOfSatisfying(
                         ServerStartException.class,
                         e -> assertThat(e.exitCode()).isEqualTo(ExitCode.DISK_FULL))

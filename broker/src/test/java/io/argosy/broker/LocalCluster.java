@@ -5,12 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.ClusterReadiness.ReplicaState;
+import io.argosy.broker.protocol.stream.ProduceLimits;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.client.ArgosyClient;
 import io.argosy.namesrv.Namesrv;
 import io.argosy.namesrv.NamesrvConfig;
 import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.TransferLeadershipRequest;
 import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftStatus;
 import io.argosy.raft.node.FatalErrorHandler;
 import io.argosy.raft.storage.Disk;
 import io.argosy.raft.storage.FileSystemDisk;
@@ -34,10 +37,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,6 +69,8 @@ final class LocalCluster implements AutoCloseable {
             new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, 1L << 30);
 
     private InstantSource clock = InstantSource.system();
+    private LongSupplier nanoClock = System::nanoTime;
+    private ProduceLimits produceLimits = ProduceLimits.DEFAULT;
 
     private LocalCluster(
             Path folder, int replicas, RaftConfig.ReplicationLimits limits, RaftConfig.StorageConfig storage)
@@ -86,47 +94,44 @@ final class LocalCluster implements AutoCloseable {
     }
 
     static LocalCluster start(Path folder, int replicas, RaftConfig.ReplicationLimits limits) throws Exception {
-        LocalCluster cluster = create(folder, replicas, limits, SMALL_SEGMENTS, new FileSystemDisk());
-        try {
-            cluster.featureLevelMin = Feature.LEVEL_SUPPORTED;
-            cluster.awaitLeader();
-            return cluster;
-        } catch (RuntimeException e) {
-            cluster.close();
-            throw e;
-        }
+        return new LocalCluster(folder, replicas, limits, SMALL_SEGMENTS)
+                .bootstrap(new FileSystemDisk(), Feature.LEVEL_SUPPORTED);
+    }
+
+    /** As {@link #start(Path, int)}, with one replica that uses the given monotonic clock and limits. */
+    static LocalCluster start(Path folder, LongSupplier nanoClock, ProduceLimits produceLimits) throws Exception {
+        LocalCluster cluster = new LocalCluster(folder, 1, RaftConfig.ReplicationLimits.DEFAULT, SMALL_SEGMENTS);
+        cluster.nanoClock = nanoClock;
+        cluster.produceLimits = produceLimits;
+        return cluster.bootstrap(new FileSystemDisk(), Feature.LEVEL_SUPPORTED);
     }
 
     /** As {@link #start(Path, int)}, with one replica whose feature level rises no further than to this one. */
     static LocalCluster startHeldAt(Path folder, int level) throws Exception {
         Files.writeString(Files.createDirectories(dataFolder(folder, 1)).resolve("feature-hold"), level + "\n");
-        LocalCluster cluster =
-                create(folder, 1, RaftConfig.ReplicationLimits.DEFAULT, SMALL_SEGMENTS, new FileSystemDisk());
-        try {
-            cluster.featureLevelMin = level;
-            cluster.awaitLeader();
-            return cluster;
-        } catch (RuntimeException e) {
-            cluster.close();
-            throw e;
-        }
+        return new LocalCluster(folder, 1, RaftConfig.ReplicationLimits.DEFAULT, SMALL_SEGMENTS)
+                .bootstrap(new FileSystemDisk(), level);
     }
 
     /** As {@link #start(Path, int)}, with other settings, on another disk, and at whatever feature level. */
     static LocalCluster create(
             Path folder, int replicas, RaftConfig.ReplicationLimits limits, RaftConfig.StorageConfig storage, Disk disk)
             throws Exception {
-        LocalCluster cluster = new LocalCluster(folder, replicas, limits, storage);
+        return new LocalCluster(folder, replicas, limits, storage).bootstrap(disk, 0);
+    }
+
+    private LocalCluster bootstrap(Disk disk, int featureLevel) {
+        featureLevelMin = featureLevel;
         try {
-            cluster.addresses.keySet().forEach(id -> cluster.startBroker(id, disk));
-            // The first call between replicas may take longer than a birth waits for it.
+            addresses.keySet().forEach(id -> startBroker(id, disk));
+            // The first request between replicas may take longer than the bootstrap waits for it.
             await().atMost(PATIENCE)
                     .ignoreExceptionsInstanceOf(CompletionException.class)
-                    .until(() -> cluster.broker(1).node().bootstrap().join() != null);
-            cluster.awaitLeader();
-            return cluster;
-        } catch (Exception | AssertionError e) {
-            cluster.close();
+                    .until(() -> broker(1).node().bootstrap().join() != null);
+            awaitApplied();
+            return this;
+        } catch (RuntimeException | AssertionError e) {
+            close();
             throw e;
         }
     }
@@ -150,16 +155,34 @@ final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** Restarts a replica. If a majority runs then, waits until the cluster is ready. */
+    /** Restarts a replica. If a majority runs then, waits as {@link #awaitApplied} does. */
     void startBroker(int id) {
         startBroker(id, new FileSystemDisk());
         if (brokers.size() > addresses.size() / 2) {
-            awaitLeader();
+            awaitApplied();
         }
     }
 
     void startBroker(int id, Disk disk) {
-        brokers.put(id, Broker.start(config(id), disk, clock, FAIL_LOUDLY));
+        Broker broker = Broker.start(new BrokerContext(config(id), clock, nanoClock, produceLimits, FAIL_LOUDLY), disk);
+        brokers.put(id, broker);
+        Long delaySeed = Long.getLong("argosy.delaySeed");
+        if (delaySeed != null) {
+            delayWhileFollower(broker, new SplittableRandom(delaySeed + id));
+        }
+    }
+
+    /**
+     * Pauses a follower's applier for 0 to 300 ms after each batch of entries. This exposes tests that read from a
+     * follower without waiting for it.
+     */
+    private static void delayWhileFollower(Broker broker, SplittableRandom random) {
+        broker.leading().state().machine().onApplied(entries -> {
+            RaftStatus status = broker.node().status();
+            if (!status.leader().equals(Optional.of(status.self()))) {
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(random.nextInt(301)));
+            }
+        });
     }
 
     static ReplicaAddresses freeAddresses() {
@@ -217,12 +240,13 @@ final class LocalCluster implements AutoCloseable {
         return namesrv.clientAddress().toString();
     }
 
-    /** Builds a client whose requests survive a busy machine. */
     ArgosyClient client() {
-        return ArgosyClient.builder()
-                .endpoints(endpoints())
-                .requestTimeout(OfficialOrders.REQUEST_TIMEOUT)
-                .build();
+        return clientBuilder().build();
+    }
+
+    /** The only source of Argosy clients for this cluster. Their request timeout suffices on a busy machine. */
+    ArgosyClient.Builder clientBuilder() {
+        return ArgosyClient.builder().endpoints(endpoints()).requestTimeout(PATIENCE);
     }
 
     Namesrv namesrv() {
@@ -253,6 +277,30 @@ final class LocalCluster implements AutoCloseable {
     /** Waits until the running replicas pass {@link ClusterReadiness}, and returns the id of their leader. */
     int awaitLeader() {
         return awaitReady(brokers.values());
+    }
+
+    /** Waits until the cluster is ready and all running replicas have applied the entries committed so far. */
+    void awaitApplied() {
+        // Unlike a read index, the commit index in the status can be one tick old.
+        long committed = await().atMost(PATIENCE)
+                .ignoreExceptionsInstanceOf(CompletionException.class)
+                .until(() -> broker(awaitLeader()).node().readIndex().join(), index -> true);
+        await().atMost(PATIENCE)
+                .until(() -> brokers.values().stream()
+                        .allMatch(broker -> broker.node().status().appliedIndex() >= committed));
+    }
+
+    /** Transfers the leadership, and waits as {@link #awaitApplied} does. */
+    void transferLeadership(int to) throws Exception {
+        AdminGrpc.AdminBlockingStub admin = admin(to);
+        TransferLeadershipRequest request =
+                TransferLeadershipRequest.newBuilder().setToId(to).build();
+        // Raft abandons a transfer that takes longer than an election timeout.
+        await().atMost(PATIENCE).untilAsserted(() -> {
+            var status = admin.transferLeadership(request).getStatus();
+            assertThat(awaitLeader()).as("the leader after %s", status).isEqualTo(to);
+        });
+        awaitApplied();
     }
 
     private int awaitReady(Collection<Broker> group) {

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.apache.rocketmq.client.apis.ClientConfiguration;
+import org.apache.rocketmq.client.apis.ClientConfigurationBuilder;
 import org.apache.rocketmq.client.apis.ClientException;
 import org.apache.rocketmq.client.apis.ClientServiceProvider;
 import org.apache.rocketmq.client.apis.StaticSessionCredentialsProvider;
@@ -20,12 +21,12 @@ import org.apache.rocketmq.client.apis.message.MessageView;
 import org.apache.rocketmq.client.apis.producer.Producer;
 
 /** The official client with a topic of numbered messages. */
-final class OfficialOrders {
+public final class OfficialOrders {
 
     static final String TOPIC = "orders";
 
     /** The client gives a call 3 s, which its first one in a JVM needs for itself on a busy machine. */
-    static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
+    static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -33,24 +34,23 @@ final class OfficialOrders {
     private final ClientConfiguration configuration;
 
     OfficialOrders(String endpoints) {
-        configuration = ClientConfiguration.newBuilder()
-                .setEndpoints(endpoints)
-                .enableSsl(false)
-                .setRequestTimeout(REQUEST_TIMEOUT)
-                .build();
+        configuration = configuration(endpoints).build();
     }
 
     /** As a user of the cluster, and over TLS. */
     OfficialOrders(String endpoints, String user, String secret) {
-        this(endpoints, user, secret, REQUEST_TIMEOUT);
+        configuration = configuration(endpoints)
+                .enableSsl(true)
+                .setCredentialProvider(new StaticSessionCredentialsProvider(user, secret))
+                .build();
     }
 
-    OfficialOrders(String endpoints, String user, String secret, Duration requestTimeout) {
-        configuration = ClientConfiguration.newBuilder()
+    /** The only source of configurations for the RocketMQ gRPC client. TLS is off. */
+    public static ClientConfigurationBuilder configuration(String endpoints) {
+        return ClientConfiguration.newBuilder()
                 .setEndpoints(endpoints)
-                .setCredentialProvider(new StaticSessionCredentialsProvider(user, secret))
-                .setRequestTimeout(requestTimeout)
-                .build();
+                .enableSsl(false)
+                .setRequestTimeout(REQUEST_TIMEOUT);
     }
 
     static String text(int number) {

@@ -17,13 +17,11 @@ import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.ForgetTopicRequest;
 import io.argosy.proto.v1.SeekGroupRequest;
 import io.argosy.proto.v1.SeekGroupResponse;
-import io.argosy.proto.v1.TransferLeadershipRequest;
 import io.argosy.server.remoting.FrameClient;
 import io.argosy.server.remoting.FrameClient.Reply;
 import io.argosy.server.remoting.FrameClient.Stored;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -195,9 +193,8 @@ class OperatorFailoverTest {
         // The rejections end after the grace period, so a machine that stalls for that long repeats the failover.
         long startNanos;
         do {
-            await().atMost(Duration.ofSeconds(60))
-                    .until(() ->
-                            cluster.broker(leader).leading().consumerRecorder().isIdle());
+            await().until(() ->
+                    cluster.broker(leader).leading().consumerRecorder().isIdle());
             startNanos = System.nanoTime();
             transferLeadership();
             afterFailover = Responses.ofCommandsOn("unseen");
@@ -206,10 +203,7 @@ class OperatorFailoverTest {
 
     private static void transferLeadership() throws Exception {
         leader = leader % 3 + 1;
-        done(admin.transferLeadership(
-                        TransferLeadershipRequest.newBuilder().setToId(leader).build())
-                .getStatus());
-        assertThat(cluster.awaitLeader()).isEqualTo(leader);
+        cluster.transferLeadership(leader);
         admin = cluster.admin(leader).withDeadline(null);
     }
 
@@ -278,12 +272,11 @@ class OperatorFailoverTest {
     void deletingABroadcastGroupThatIsNotStoredFreesItsName() throws IOException {
         Consumer consumer = Consumer.open("unstored");
         consumer.join("BROADCASTING");
-        await().atMost(Duration.ofSeconds(60))
-                .until(() -> cluster.broker(leader)
-                        .leading()
-                        .offsetConsumers()
-                        .startProblem("unstored")
-                        .isPresent());
+        await().until(() -> cluster.broker(leader)
+                .leading()
+                .offsetConsumers()
+                .startProblem("unstored")
+                .isPresent());
         ConfigureGroupRequest create = ConfigureGroupRequest.newBuilder()
                 .setName("unstored")
                 .setCreate(true)
@@ -292,7 +285,7 @@ class OperatorFailoverTest {
         AdminStatus rejection = admin.configureGroup(create).getStatus();
         consumer.stop();
 
-        await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+        await().untilAsserted(() -> {
             done(delete("unstored"));
             done(admin.configureGroup(create).getStatus());
         });
@@ -316,7 +309,7 @@ class OperatorFailoverTest {
                     .listener(message -> ConsumeResult.SUCCESS)
                     .build();
 
-            await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> done(startAtLatest("former-broadcast")));
+            await().untilAsserted(() -> done(startAtLatest("former-broadcast")));
         }
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.broker.protocol.stream.ProduceLimits;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.PullConsumer;
@@ -25,14 +26,16 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Users with quotas, and others beside them, in one cluster. Each test has a user of its own to hold back. */
+/**
+ * Users with quotas in one cluster; each test throttles a user of its own. The broker's monotonic clock is frozen, so
+ * quotas refill and holds end only when a test advances it.
+ */
 class QuotasTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration HOLD = Duration.ofMillis(500);
+    private static final FreezableClock CLOCK = new FreezableClock();
 
-    /** A call waits for its quota as long as its client gives it: that is 3 s with official clients. */
-    private static final Duration USUAL_TIMEOUT = Duration.ofSeconds(3);
-
+    private static final HttpClient HTTP = HttpClient.newHttpClient();
     private static final String SECRET = "s3cret";
 
     @TempDir
@@ -42,7 +45,10 @@ class QuotasTest {
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = LocalCluster.start(folder, 1);
+        cluster = LocalCluster.start(
+                folder,
+                CLOCK,
+                new ProduceLimits(ProduceLimits.DEFAULT.streamBytesMax(), ProduceLimits.DEFAULT.windowBytes(), HOLD));
         List<User.Builder> users = List.of(
                 User.newBuilder().setName("noisy").setMessagesIn(5),
                 User.newBuilder().setName("quiet").setMessagesIn(1_000_000),
@@ -50,33 +56,30 @@ class QuotasTest {
                 User.newBuilder().setName("eager").setMessagesIn(5),
                 User.newBuilder().setName("narrow").setConnections(1));
         users.forEach(user -> user.setSuperuser(true));
-        new SharedTable(cluster, 1)
+        new SharedTable(cluster)
                 .replace(AccessSettings.withUsers(ClusterSecret.load(cluster.secretFile), SECRET, users)
                         .build());
-        // The first official client in a JVM is slow, so a patient one begins.
-        OfficialOrders quiet = new OfficialOrders(cluster.endpoints(), "quiet", SECRET);
-        try (Producer producer = quiet.producer()) {
-            quiet.send(producer, 0, 1);
+        try (ArgosyClient client = client("quiet")) {
+            sendBatch(client, OfficialOrders.TOPIC, 1);
+            sendBatch(client, "streamed", 1);
         }
+        CLOCK.freeze();
     }
 
     @AfterAll
     static void stop() {
+        CLOCK.resume();
         cluster.close();
     }
 
     private static ArgosyClient client(String user) {
-        return ArgosyClient.builder()
-                .endpoints(cluster.endpoints())
-                .accessKey(user, SECRET)
-                .build();
+        return cluster.clientBuilder().accessKey(user, SECRET).build();
     }
 
     private static double count(String what, String user, String quota) throws Exception {
         URI metrics = URI.create("http://" + cluster.broker(1).opsAddress() + "/metrics");
         String series = "argosy_user_" + what + "_total{quota=\"" + quota + "\",user=\"" + user + "\"} ";
-        return HttpClient.newHttpClient()
-                .send(HttpRequest.newBuilder(metrics).build(), HttpResponse.BodyHandlers.ofString())
+        return HTTP.send(HttpRequest.newBuilder(metrics).build(), HttpResponse.BodyHandlers.ofString())
                 .body()
                 .lines()
                 .filter(line -> line.startsWith(series))
@@ -85,87 +88,102 @@ class QuotasTest {
                 .orElseThrow(() -> new AssertionError("no " + series));
     }
 
+    /** Sends one batch. It is admitted as a whole, and the messages beyond the quota delay the user's next request. */
+    private static void sendBatch(ArgosyClient client, String topic, int messages) {
+        try (var producer = client.producer().linger(Duration.ofMinutes(1)).build()) {
+            List<CompletableFuture<SendReceipt>> sent = new ArrayList<>();
+            for (int i = 0; i < messages; i++) {
+                sent.add(producer.sendAsync(message(topic)));
+            }
+            producer.flush();
+            sent.forEach(CompletableFuture::join);
+        }
+    }
+
+    private static Message message(String topic) {
+        return Message.builder(topic, new byte[10]).queueIndex(0).build();
+    }
+
     @Test
     void aNoisyUserIsHeldBackAndAQuietOneIsNot() throws Exception {
-        OfficialOrders noisy = new OfficialOrders(cluster.endpoints(), "noisy", SECRET, USUAL_TIMEOUT);
+        OfficialOrders noisy = new OfficialOrders(cluster.endpoints(), "noisy", SECRET);
         OfficialOrders quiet = new OfficialOrders(cluster.endpoints(), "quiet", SECRET);
         try (Producer few = quiet.producer();
-                Producer many = noisy.producer()) {
-            List<CompletableFuture<?>> flood = new ArrayList<>();
-            for (int i = 0; i < 200; i++) {
-                flood.add(many.sendAsync(noisy.message(i)));
-            }
+                Producer many = noisy.producer();
+                ArgosyClient batches = client("noisy")) {
+            // Five messages use up the quota, the sixth exceeds it, and the seventh waits.
+            noisy.send(many, 0, 7);
+            assertThat(count("slowed", "noisy", "messages-in")).isEqualTo(1);
+            assertThat(count("refused", "noisy", "messages-in")).isZero();
 
+            // After this batch, a send would have to wait beyond its deadline.
+            CLOCK.advance(Duration.ofSeconds(1));
+            sendBatch(batches, OfficialOrders.TOPIC, 400);
+            CompletableFuture<?> rejected = many.sendAsync(noisy.message(7));
             quiet.send(few, 0, 50);
 
+            assertThatThrownBy(rejected::get)
+                    .hasStackTraceContaining("user 'noisy' has used up its quota messages-in: 5 a second");
+            assertThat(count("refused", "noisy", "messages-in")).isPositive();
             assertThat(count("slowed", "quiet", "messages-in")).isZero();
             assertThat(count("refused", "quiet", "messages-in")).isZero();
-            await().atMost(PATIENCE).until(() -> flood.stream().allMatch(CompletableFuture::isDone));
-            assertThat(flood)
-                    .anySatisfy(sent -> assertThatThrownBy(sent::get)
-                            .hasStackTraceContaining("user 'noisy' has used up its quota messages-in: 5 a second"));
-            assertThat(count("slowed", "noisy", "messages-in")).isPositive();
-            assertThat(count("refused", "noisy", "messages-in")).isPositive();
         }
     }
 
     @Test
     void streamsAreSlowedAndLoseNothing() throws Exception {
         try (ArgosyClient client = client("streams");
-                io.argosy.client.Producer producer = client.producer().build();
+                var producer = client.producer().build();
                 PullConsumer consumer = client.pullConsumer("pullers").build()) {
-            // A slow machine pays off the quota's debt between two batches, so each round has twice as many messages.
-            int round = 25;
-            do {
-                assertThat(round).as("the streams are never slowed").isLessThan(1000);
-                for (int batch = 0; batch < 3; batch++) {
-                    List<CompletableFuture<SendReceipt>> sent = new ArrayList<>();
-                    for (int i = 0; i < round; i++) {
-                        sent.add(producer.sendAsync(Message.of("streamed", new byte[10])));
-                    }
-                    sent.forEach(CompletableFuture::join);
-                }
-                if (round == 25) {
-                    consumer.assignTopic("streamed");
-                }
-                int expected = 3 * round;
-                List<Object> read = new ArrayList<>();
-                await().atMost(PATIENCE).until(() -> {
-                    read.addAll(consumer.poll(Duration.ofSeconds(1)));
-                    return read.size() >= expected;
-                });
-                assertThat(read).hasSize(expected);
-                round *= 2;
-            } while (count("slowed", "streams", "messages-in") == 0 || count("slowed", "streams", "messages-out") == 0);
+            sendBatch(client, "streamed", 25);
+            CompletableFuture<SendReceipt> held = producer.sendAsync(message("streamed"));
+            await().until(() -> count("slowed", "streams", "messages-in") == 1);
+            consumer.assignTopic("streamed");
+            List<Object> read = new ArrayList<>();
+            await().until(() -> {
+                read.addAll(consumer.poll(Duration.ofMillis(100)));
+                return count("slowed", "streams", "messages-out") > 0;
+            });
+            assertThat(held).isNotDone();
+
+            CLOCK.advance(HOLD.minusNanos(1));
+
+            held.join();
+            await().untilAsserted(() -> {
+                read.addAll(consumer.poll(Duration.ofMillis(100)));
+                assertThat(read)
+                        .as("the first message, the batch and the held message")
+                        .hasSize(27);
+            });
+            assertThat(count("refused", "streams", "messages-in")).isZero();
         }
     }
 
-    /** A client takes a server for dead that leaves a batch without any answer for three seconds. */
     @Test
-    void batchesThatWaitLongAreAnsweredThatTheyMustComeAgain() throws Exception {
-        sendToManyTopics("quiet"); // It makes them.
-        sendToManyTopics("eager");
-        assertThat(count("refused", "eager", "messages-in")).isPositive();
-    }
+    void aBatchIsRejectedAtTheEndOfItsHoldAndTheClientRetriesIt() throws Exception {
+        assertThat(ProduceLimits.DEFAULT.holdMax())
+                .as("the hold must end before the default request timeout of clients")
+                .isLessThan(Duration.ofSeconds(3));
+        try (ArgosyClient client = client("eager");
+                var producer = client.producer().build()) {
+            sendBatch(client, OfficialOrders.TOPIC, 9); // Exhausts the quota for 800 ms.
+            CompletableFuture<SendReceipt> held = producer.sendAsync(message(OfficialOrders.TOPIC));
+            await().until(() -> count("slowed", "eager", "messages-in") == 1);
+            assertThat(count("refused", "eager", "messages-in")).isZero();
 
-    /** All at once, and each in a batch of its own. */
-    private static void sendToManyTopics(String user) {
-        try (ArgosyClient client = client(user);
-                io.argosy.client.Producer producer =
-                        client.producer().inFlight(40, 1 << 20).build()) {
-            List<CompletableFuture<SendReceipt>> sent = new ArrayList<>();
-            for (int i = 0; i < 40; i++) {
-                sent.add(producer.sendAsync(Message.of("topic-" + i, new byte[10])));
-            }
-            sent.forEach(CompletableFuture::join);
+            CLOCK.advance(HOLD);
+            await().until(() -> count("refused", "eager", "messages-in") == 1);
+            assertThat(held).isNotDone();
+
+            CLOCK.advance(HOLD);
+            held.join();
         }
     }
 
     @Test
     void aUserHasSoManyConnectionsAndIsToldSo() throws Exception {
-        OfficialOrders narrow = new OfficialOrders(cluster.endpoints(), "narrow", SECRET, USUAL_TIMEOUT);
-        OfficialOrders patient = new OfficialOrders(cluster.endpoints(), "narrow", SECRET);
-        try (Producer first = patient.producer()) {
+        OfficialOrders narrow = new OfficialOrders(cluster.endpoints(), "narrow", SECRET);
+        try (Producer first = narrow.producer()) {
             narrow.send(first, 0, 1);
             try (Producer second = narrow.producer()) {
                 assertThatThrownBy(() -> narrow.send(second, 1, 2))
@@ -173,8 +191,8 @@ class QuotasTest {
             }
             narrow.send(first, 2, 3);
         }
-        try (Producer third = patient.producer()) {
-            await().atMost(PATIENCE).ignoreExceptions().until(() -> {
+        try (Producer third = narrow.producer()) {
+            await().ignoreExceptions().until(() -> {
                 narrow.send(third, 3, 4);
                 return true;
             });

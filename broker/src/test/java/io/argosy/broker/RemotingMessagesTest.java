@@ -51,7 +51,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Transactions, retries, dead-letter messages and offset IDs of remoting clients that are connected to a follower. */
 class RemotingMessagesTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final String SECRET = "s3cret";
 
     private static final int SEND = 10;
@@ -90,7 +89,7 @@ class RemotingMessagesTest {
                 User.newBuilder().setName("stranger"))) {
             settings.addUsers(user.addSecrets(keeper.encrypt(SECRET.getBytes(UTF_8), random)));
         }
-        new SharedTable(cluster, 3).replace(settings.build());
+        new SharedTable(cluster).replace(settings.build());
         int leader = cluster.awaitLeader();
         admin = cluster.admin(leader).withDeadline(null);
         leaderPort = cluster.config(leader).listen().client().port();
@@ -489,8 +488,7 @@ class RemotingMessagesTest {
 
     private static Stored awaitRetry(String group, long offset) {
         cluster.pass(Duration.ofSeconds(10));
-        return await().atMost(PATIENCE)
-                .pollDelay(Duration.ZERO)
+        return await().pollDelay(Duration.ZERO)
                 .until(() -> tryPull("%RETRY%" + group, offset).messages(), found -> !found.isEmpty())
                 .get(0);
     }
@@ -514,8 +512,7 @@ class RemotingMessagesTest {
 
     /** Without a topic, as client 4.9.8 asks. The follower applies a message after the leader. */
     private static Stored awaitView(String offsetId) {
-        return await().atMost(PATIENCE)
-                .pollDelay(Duration.ZERO)
+        return await().pollDelay(Duration.ZERO)
                 .until(() -> view(client, offsetId, Map.of()).messages(), found -> !found.isEmpty())
                 .get(0);
     }

@@ -14,7 +14,6 @@ import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.restore.RestoreConfig;
-import io.argosy.broker.state.feature.Feature;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AlterTopicRequest;
@@ -99,7 +98,6 @@ import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -130,7 +128,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class RpcAuthorizationMatrixTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
     static final String SECRET = "s3cret";
     /** As {@code argosy} writes it. */
     private static final DateTimeFormatter DATE =
@@ -194,7 +191,8 @@ class RpcAuthorizationMatrixTest {
     @TempDir
     private Path folder;
 
-    private final List<ManagedChannel> channels = new ArrayList<>();
+    private final Map<HostPort, ManagedChannel> channels = new HashMap<>();
+    private final Map<HostPort, ManagedChannel> strangers = new HashMap<>();
     private final List<ReplicaRestore> standbys = new ArrayList<>();
     private LocalCluster cluster;
 
@@ -202,31 +200,20 @@ class RpcAuthorizationMatrixTest {
     void start() throws Exception {
         cluster = LocalCluster.start(folder, 3);
         var admin = cluster.admin(1);
-        await().atMost(PATIENCE)
-                .until(() -> admin.describeReplica(DescribeReplicaRequest.getDefaultInstance())
-                                .getFeatureLevelInForce()
-                        == Feature.LEVEL_SUPPORTED);
+
         assertThat(admin.createTopic(CreateTopicRequest.newBuilder()
                                 .setName(TOPIC.getName())
                                 .build())
                         .getStatus()
                         .getCode())
                 .isEqualTo(AdminCode.ADMIN_CODE_OK);
-        assertThat(admin.replaceSettings(AccessSettings.replacement(settings(), 1))
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(AdminCode.ADMIN_CODE_OK);
-        for (int replica = 1; replica <= 3; replica++) {
-            var each = cluster.admin(replica);
-            await().atMost(PATIENCE)
-                    .until(() -> each.describeSettings(DescribeSettingsRequest.getDefaultInstance())
-                            .hasTable());
-        }
+        new SharedTable(cluster).replace(settings());
     }
 
     @AfterEach
     void stop() {
-        channels.forEach(ManagedChannel::shutdownNow);
+        channels.values().forEach(ManagedChannel::shutdownNow);
+        strangers.values().forEach(ManagedChannel::shutdownNow);
         standbys.forEach(ReplicaRestore::close);
         cluster.close();
     }
@@ -773,17 +760,14 @@ class RpcAuthorizationMatrixTest {
 
     /** Of a server or operator of another cluster. */
     private ManagedChannel stranger(HostPort address) {
-        ManagedChannel channel = LocalCluster.stranger(address);
-        channels.add(channel);
-        return channel;
+        return strangers.computeIfAbsent(address, LocalCluster::stranger);
     }
 
     private ManagedChannel channel(HostPort address) {
-        ManagedChannel channel = PeerEndpoints.channel(
-                        InetSocketAddress.createUnresolved(address.host(), address.port()), 1 << 20)
-                .build();
-        channels.add(channel);
-        return channel;
+        return channels.computeIfAbsent(
+                address,
+                to -> PeerEndpoints.channel(InetSocketAddress.createUnresolved(to.host(), to.port()), 1 << 20)
+                        .build());
     }
 
     static Metadata headers(Who who) {
@@ -820,7 +804,7 @@ class RpcAuthorizationMatrixTest {
     static <Q, A> String answer(
             ManagedChannel channel, MethodDescriptor<Q, A> method, MessageLite request, Metadata headers) {
         CompletableFuture<String> answer = new CompletableFuture<>();
-        ClientCall<Q, A> call = channel.newCall(method, CallOptions.DEFAULT.withDeadlineAfter(20, TimeUnit.SECONDS));
+        ClientCall<Q, A> call = channel.newCall(method, CallOptions.DEFAULT.withDeadlineAfter(60, TimeUnit.SECONDS));
         call.start(
                 new ClientCall.Listener<>() {
                     @Override

@@ -20,7 +20,6 @@ import io.argosy.proto.v1.IfAllFail;
 import io.argosy.proto.v1.RedriveRequest;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.raft.RaftConfig;
-import io.argosy.raft.ReplicaId;
 import io.argosy.raft.storage.FileSystemDisk;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,7 +27,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,8 +55,7 @@ final class SavedMessagesClusterTest {
         var storage = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 512 << 10, LOG_BYTES_MAX);
         try (LocalCluster cluster = LocalCluster.create(folder, 3, smallCache, storage, new FileSystemDisk());
                 ArgosyClient client = cluster.client()) {
-            await().atMost(PATIENCE)
-                    .until(() -> cluster.broker(cluster.awaitLeader()).hasAllFeatures());
+            await().until(() -> cluster.broker(cluster.awaitLeader()).hasAllFeatures());
             int leader = cluster.awaitLeader();
             int late = leader % 3 + 1;
             AdminGrpc.AdminBlockingStub admin = cluster.admin(leader);
@@ -82,7 +79,7 @@ final class SavedMessagesClusterTest {
             }
             assertThat(cluster.broker(leader).node().status().firstIndex()).isGreaterThan(quietUpTo);
             cluster.startBroker(late);
-            transferLeadership(cluster, leader, late);
+            cluster.transferLeadership(late);
             assertThat(cluster.broker(late).node().status().firstIndex()).isGreaterThan(quietUpTo);
 
             assertThat(pull(client, "wide")).isEqualTo(numbersByQueue());
@@ -102,8 +99,7 @@ final class SavedMessagesClusterTest {
             AdminGrpc.AdminBlockingStub newLeader = cluster.admin(late);
             RedriveRequest redrive =
                     RedriveRequest.newBuilder().setGroup("clerks").build();
-            await().atMost(PATIENCE)
-                    .until(() -> newLeader.redriveToGroup(redrive).getMoved() == 1);
+            await().until(() -> newLeader.redriveToGroup(redrive).getMoved() == 1);
             assertThat(consume(client, "clerks", "claims", 1)).containsExactly("second claim");
         }
     }
@@ -115,9 +111,7 @@ final class SavedMessagesClusterTest {
                 .setType(type)
                 .build();
         assertThat(admin.createTopic(request).getStatus().getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
-        await().atMost(PATIENCE)
-                .ignoreExceptions()
-                .until(() -> client.queues(name).size() == QUEUES);
+        await().ignoreExceptions().until(() -> client.queues(name).size() == QUEUES);
     }
 
     /** Stores multi-queue entries, and compressed batches of a FIFO topic. */
@@ -165,16 +159,7 @@ final class SavedMessagesClusterTest {
         }
         RedriveRequest one =
                 RedriveRequest.newBuilder().setGroup("clerks").setMax(1).build();
-        await().atMost(PATIENCE).until(() -> admin.redriveToGroup(one).getMoved() == 1);
-    }
-
-    private static void transferLeadership(LocalCluster cluster, int from, int to) throws Exception {
-        cluster.broker(from)
-                .node()
-                .operations()
-                .setPriority(new ReplicaId(to), 120)
-                .get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-        await().atMost(PATIENCE).until(() -> cluster.awaitLeader() == to);
+        await().until(() -> admin.redriveToGroup(one).getMoved() == 1);
     }
 
     private static Map<Integer, List<Integer>> numbersByQueue() {

@@ -92,7 +92,7 @@ class TenantLimitsTest {
                         .setUser(THROTTLED.name())
                         .setAction(GrantedAction.GRANTED_ACTION_PUBLISH)
                         .setResource("topic:*"));
-        new SharedTable(cluster, 1).replace(settings.build());
+        new SharedTable(cluster).replace(settings.build());
         channel = ManagedChannelBuilder.forTarget(
                         cluster.broker(1).clientAddress().toString())
                 .usePlaintext()

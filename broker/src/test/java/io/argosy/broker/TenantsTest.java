@@ -34,7 +34,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.apache.rocketmq.client.apis.ClientConfiguration;
 import org.apache.rocketmq.client.apis.ClientException;
@@ -55,7 +54,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Clients of several namespaces that use the same names, by way of a name server. */
 class TenantsTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final ClientServiceProvider PROVIDER = ClientServiceProvider.loadService();
 
     @TempDir
@@ -68,7 +66,7 @@ class TenantsTest {
     @BeforeAll
     static void start() throws Exception {
         cluster = LocalCluster.start(folder, 3);
-        table = new SharedTable(cluster, 3);
+        table = new SharedTable(cluster);
     }
 
     @AfterAll
@@ -91,11 +89,8 @@ class TenantsTest {
 
         Tenant(String namespace) {
             this.namespace = namespace;
-            this.configuration = ClientConfiguration.newBuilder()
-                    .setEndpoints(cluster.endpoints())
+            this.configuration = OfficialOrders.configuration(cluster.endpoints())
                     .setNamespace(namespace)
-                    .enableSsl(false)
-                    .setRequestTimeout(OfficialOrders.REQUEST_TIMEOUT)
                     .build();
         }
 
@@ -168,8 +163,8 @@ class TenantsTest {
 
     /** A message that the consumer acknowledges. */
     private static MessageView next(SimpleConsumer consumer) throws Exception {
-        List<MessageView> received = await().atMost(PATIENCE)
-                .until(() -> consumer.receive(1, Duration.ofSeconds(30)), views -> !views.isEmpty());
+        List<MessageView> received =
+                await().until(() -> consumer.receive(1, Duration.ofSeconds(30)), views -> !views.isEmpty());
         consumer.changeInvisibleDuration(received.get(0), Duration.ofSeconds(20));
         consumer.ack(received.get(0));
         return received.get(0);
@@ -201,7 +196,7 @@ class TenantsTest {
             }
             cluster.pass(Duration.ofMillis(TransactionCheckScheduler.FIRST_MILLIS));
             for (Tenant tenant : tenants) {
-                await().atMost(PATIENCE).until(() -> tenant.got.size() >= 7);
+                await().until(() -> tenant.got.size() >= 7);
                 String of = " of " + tenant.namespace;
                 assertThat(tenant.got)
                         .containsExactlyInAnyOrder(
@@ -270,10 +265,7 @@ class TenantsTest {
     @Test
     void ourStreamsAndOfficialClientsOfANamespaceMeet() throws Exception {
         keepApart("ours");
-        try (ArgosyClient ours = ArgosyClient.builder()
-                        .endpoints(cluster.endpoints())
-                        .namespace("ours")
-                        .build();
+        try (ArgosyClient ours = cluster.clientBuilder().namespace("ours").build();
                 ArgosyClient all = cluster.client()) {
             for (ArgosyClient client : List.of(ours, all)) {
                 try (io.argosy.client.Producer producer = client.producer().build()) {
@@ -292,19 +284,14 @@ class TenantsTest {
     @Test
     void ourTransactionsInBatchesReachAllKindsOfConsumersOfTheNamespace() throws Exception {
         keepApart("payers");
-        await().atMost(PATIENCE)
-                .until(() -> IntStream.rangeClosed(1, 3)
-                        .allMatch(id -> cluster.broker(id).hasAllFeatures()));
+
         List<String> sent = new ArrayList<>();
         List<String> pulled = new ArrayList<>();
-        try (ArgosyClient client = ArgosyClient.builder()
-                        .endpoints(cluster.endpoints())
-                        .namespace("payers")
-                        .build();
+        try (ArgosyClient client = cluster.clientBuilder().namespace("payers").build();
                 io.argosy.client.Producer producer = client.producer().build();
                 PullConsumer consumer = client.pullConsumer("pullers").build()) {
             // The first ones may leave before the client has heard that the group takes their batches.
-            await().atMost(PATIENCE).pollInSameThread().until(() -> {
+            await().pollInSameThread().until(() -> {
                 List<CompletableFuture<Void>> ends = new ArrayList<>();
                 for (int i = 0; i < 50; i++) {
                     sent.add("paid " + sent.size());
@@ -316,7 +303,7 @@ class TenantsTest {
                 return !inLog(Command.Kind.RELEASE_COMPACT).isEmpty();
             });
             consumer.assignTopic("bills");
-            await().atMost(PATIENCE).pollInSameThread().until(() -> {
+            await().pollInSameThread().until(() -> {
                 consumer.poll(Duration.ofMillis(100)).forEach(message -> pulled.add(new String(message.body(), UTF_8)));
                 return pulled.size() >= sent.size();
             });
@@ -343,7 +330,7 @@ class TenantsTest {
         try (PullConsumer consumer = client.pullConsumer("pullers").build()) {
             consumer.assignTopic(topic);
             List<ReceivedMessage> messages =
-                    await().atMost(PATIENCE).until(() -> consumer.poll(Duration.ofSeconds(1)), all -> !all.isEmpty());
+                    await().until(() -> consumer.poll(Duration.ofSeconds(1)), all -> !all.isEmpty());
             return messages.stream()
                     .map(message -> UTF_8.decode(message.bodyBuffer()).toString())
                     .collect(Collectors.toList());

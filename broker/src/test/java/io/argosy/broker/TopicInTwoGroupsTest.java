@@ -80,7 +80,8 @@ final class TopicInTwoGroupsTest {
 
     /** Asks with a new client: a client remembers what it was told. */
     private static int queuesKnownAt(String accessPoint) {
-        try (ArgosyClient client = ArgosyClient.builder().endpoints(accessPoint).build()) {
+        try (ArgosyClient client =
+                cluster.clientBuilder().endpoints(accessPoint).build()) {
             return client.queues(TOPIC).size();
         }
     }
@@ -157,12 +158,7 @@ final class TopicInTwoGroupsTest {
     }
 
     private static ClientConfiguration configuration(String accessPoint) {
-        return ClientConfiguration.newBuilder()
-                .setEndpoints(accessPoint)
-                .enableSsl(false)
-                // A send that it gives up goes to the next queue, so both broker groups may store it.
-                .setRequestTimeout(OfficialOrders.REQUEST_TIMEOUT)
-                .build();
+        return OfficialOrders.configuration(accessPoint).build();
     }
 
     private Message message(String text) {

@@ -146,7 +146,7 @@ class TwoUsersTest {
                 .addGrants(grant(READER, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "topic:orders"))
                 .addGrants(grant(READER, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "group:readers"))
                 .addGrants(grant(READER, GrantedAction.GRANTED_ACTION_MANAGE, "group:readers"));
-        new SharedTable(cluster, 1).replace(settings.build());
+        new SharedTable(cluster).replace(settings.build());
         broker = channel(cluster.broker(1).clientAddress());
         nameServer = channel(cluster.namesrv().clientAddress());
     }
@@ -220,7 +220,7 @@ class TwoUsersTest {
                     .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers(user, clientId)))
                     .telemetry(conversation);
             toServer.onNext(TelemetryCommand.newBuilder().setSettings(settings).build());
-            await().atMost(PATIENCE).until(() -> !conversation.received.isEmpty());
+            await().until(() -> !conversation.received.isEmpty());
             assertThat(conversation.received.get(0).hasSettings()).isTrue();
             return conversation;
         }
@@ -329,7 +329,7 @@ class TwoUsersTest {
 
         // The question comes, and to the shop.
         cluster.pass(Duration.ofMillis(TransactionCheckScheduler.FIRST_MILLIS));
-        await().atMost(PATIENCE).until(ofShop.get(2)::wasAsked);
+        await().until(ofShop.get(2)::wasAsked);
         assertThat(ofNeighbour.wasAsked()).isFalse();
         assertThat(ofPartner)
                 .as("the question shows the message, and they may not read the topic")

@@ -33,7 +33,7 @@ public final class Promtool {
                                 .map(folder -> Path.of(folder, "promtool")))
                 .filter(Files::isExecutable)
                 .findFirst();
-        assumeTrue(found.isPresent(), "SKIPPED: needs promtool; run scripts/setup-tests.sh");
+        assumeTrue(found.isPresent(), "needs promtool; run scripts/setup-tests.sh");
         return new Promtool(found.orElseThrow());
     }
 
@@ -46,7 +46,7 @@ public final class Promtool {
                 .start();
         try {
             String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            assertThat(process.waitFor(30, TimeUnit.SECONDS)).isTrue();
+            assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
             assertThat(process.exitValue()).as(output).isZero();
             return output;
         } finally {

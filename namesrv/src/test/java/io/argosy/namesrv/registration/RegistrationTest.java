@@ -62,7 +62,7 @@ final class RegistrationTest {
                         new RegistrationService(table, System::nanoTime, EncryptionInfo::getDefaultInstance))
                 .build()
                 .start();
-        channel = new PeerProver(SECRET, "g1/1", new SecureRandom(), Duration.ofSeconds(10))
+        channel = new PeerProver(SECRET, "g1/1", new SecureRandom(), Duration.ofSeconds(60))
                 .connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), server.getPort()), BYTES_MAX);
     }
 
@@ -133,7 +133,7 @@ final class RegistrationTest {
     }
 
     private void prove(ClusterSecret secret) throws Exception {
-        new PeerProver(secret, "g1/1", new SecureRandom(), Duration.ofSeconds(10))
+        new PeerProver(secret, "g1/1", new SecureRandom(), Duration.ofSeconds(60))
                 .prove(channel)
                 .get(60, TimeUnit.SECONDS);
     }

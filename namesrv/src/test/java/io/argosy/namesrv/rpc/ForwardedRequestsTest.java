@@ -199,12 +199,16 @@ class ForwardedRequestsTest {
     @Test
     void nobodyLearnsWhereATopicIsWhileNoBrokerJudges() {
         accessOn = true;
+        QueryRouteRequest request = QueryRouteRequest.newBuilder()
+                .setTopic(Resource.newBuilder().setName("orders"))
+                .build();
+        // Opens both connections, so that no handshake counts against the deadline below.
+        assertThat(client.queryRoute(request).getStatus().getCode()).isEqualTo(Code.FORBIDDEN);
+        callers.clear();
         brokerHangs = true;
 
-        QueryRouteResponse answer = client.withDeadlineAfter(6, TimeUnit.SECONDS)
-                .queryRoute(QueryRouteRequest.newBuilder()
-                        .setTopic(Resource.newBuilder().setName("orders"))
-                        .build());
+        QueryRouteResponse answer =
+                client.withDeadlineAfter(6, TimeUnit.SECONDS).queryRoute(request);
 
         assertThat(answer.getStatus().getCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
         assertThat(callers).as("the broker was asked").containsExactly("rust@1");

@@ -12,6 +12,7 @@ import io.argosy.raft.RaftNode;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.storage.Disk;
 import io.argosy.raft.storage.FaultyDisk;
+import io.argosy.wire.testing.Background;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -132,11 +133,9 @@ class RaftServerTest {
             int old = replicas.leader();
             network.cut(Replicas.id(old));
             CompletableFuture<ProposeResult> lost = Replicas.propose(replicas.node(old), "lost");
-            await().atMost(Replicas.PATIENCE)
-                    .until(() -> replicas.numbers().stream()
-                            .anyMatch(n -> n != old && replicas.node(n).status().leading()));
-            await().atMost(Replicas.PATIENCE)
-                    .until(() -> !replicas.node(old).status().leading());
+            await().until(() -> replicas.numbers().stream()
+                    .anyMatch(n -> n != old && replicas.node(n).status().leading()));
+            await().until(() -> !replicas.node(old).status().leading());
             assertThat(lost).isNotDone();
             replicas.commit("kept");
 
@@ -153,8 +152,7 @@ class RaftServerTest {
             int leader = replicas.leader();
             RaftServer follower = replicas.node(replicas.follower());
             // Only a majority is known to have heard from the leader.
-            await().atMost(Replicas.PATIENCE)
-                    .until(() -> follower.status().leader().isPresent());
+            await().until(() -> follower.status().leader().isPresent());
 
             ProposeResult result = Replicas.propose(follower, "x").join();
 
@@ -206,7 +204,7 @@ class RaftServerTest {
         }
         try (Replicas replicas = three().startAll()) {
             RaftServer node = replicas.node(replicas.leader());
-            await().atMost(Replicas.PATIENCE).until(() -> node.status().appliedIndex() > index);
+            await().until(() -> node.status().appliedIndex() > index);
 
             List<LogEntry> read = node.log().read(index, 1 << 20).join();
 
@@ -350,7 +348,7 @@ class RaftServerTest {
 
             CompletableFuture<ProposeResult> result = Replicas.propose(replicas.node(1), "bad");
 
-            await().atMost(Replicas.PATIENCE).until(() -> replicas.exitCodes.get(Replicas.id(1)) != null);
+            await().until(() -> replicas.exitCodes.get(Replicas.id(1)) != null);
             assertThat(replicas.exitCodes).containsEntry(Replicas.id(1), FatalErrorHandler.DISK_FAILED);
             assertThat(replicas.node(1).status().failure()).isPresent();
             replicas.stop(1);
@@ -364,7 +362,7 @@ class RaftServerTest {
         try (Replicas replicas = Replicas.inMemory(folder, 1, network).born()) {
             CompletableFuture<ProposeResult> result = Replicas.propose(replicas.node(1), "poison");
 
-            await().atMost(Replicas.PATIENCE).until(() -> replicas.exitCodes.get(Replicas.id(1)) != null);
+            await().until(() -> replicas.exitCodes.get(Replicas.id(1)) != null);
             assertThat(replicas.exitCodes).containsEntry(Replicas.id(1), FatalErrorHandler.BROKEN);
             assertThat(result).isNotDone();
             String failure = replicas.node(1).status().failure().orElseThrow();
@@ -450,10 +448,8 @@ class RaftServerTest {
 
             disk.quota(64 << 20);
 
-            await().atMost(Replicas.PATIENCE)
-                    .until(() ->
-                            Replicas.propose(node, ByteBuffer.allocate(100_000)).join()
-                                    instanceof ProposeResult.Committed);
+            await().until(() ->
+                    Replicas.propose(node, ByteBuffer.allocate(100_000)).join() instanceof ProposeResult.Committed);
             assertThat(replicas.exitCodes).isEmpty();
         }
     }
@@ -520,8 +516,7 @@ class RaftServerTest {
             RaftServer node = replicas.node(leader);
             network.cut(Replicas.id(leader));
             CompletableFuture<ProposeResult> undecided = Replicas.propose(node, "undecided");
-            await().atMost(Replicas.PATIENCE)
-                    .until(() -> node.status().lastIndex() > node.status().commitIndex());
+            await().until(() -> node.status().lastIndex() > node.status().commitIndex());
 
             replicas.stop(leader);
 
@@ -540,10 +535,9 @@ class RaftServerTest {
             // Applying takes this lock as well.
             synchronized (replicas.machine(1)) {
                 undecided = Replicas.propose(node, "hangs");
-                await().atMost(Replicas.PATIENCE)
-                        .until(() -> node.status().commitIndex() > node.status().appliedIndex());
+                await().until(() -> node.status().commitIndex() > node.status().appliedIndex());
 
-                CompletableFuture<Void> stopped = CompletableFuture.runAsync(() -> node.close(100));
+                CompletableFuture<Void> stopped = CompletableFuture.runAsync(() -> node.close(100), Background.THREADS);
 
                 await().atMost(Replicas.PATIENCE.multipliedBy(2)).until(stopped::isDone);
             }
@@ -564,10 +558,11 @@ class RaftServerTest {
             node.propose(
                     payload,
                     crc,
-                    first -> CompletableFuture.runAsync(() -> node.propose(payload, crc, second::complete))
+                    first -> CompletableFuture.runAsync(
+                                    () -> node.propose(payload, crc, second::complete), Background.THREADS)
                             .join());
 
-            await().atMost(Replicas.PATIENCE).until(second::isDone);
+            await().until(second::isDone);
             assertThat(second.join()).isInstanceOf(ProposeResult.Committed.class);
         }
     }
@@ -585,7 +580,7 @@ class RaftServerTest {
             assertThat(node.log().read(1, 1).join()).hasSize(1);
 
             replicas.machine(1).makeDurable();
-            await().atMost(Replicas.PATIENCE).until(() -> {
+            await().until(() -> {
                 node.trim(40);
                 return node.log().firstIndex() > 1;
             });

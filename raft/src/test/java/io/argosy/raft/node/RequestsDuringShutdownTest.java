@@ -6,6 +6,7 @@ import io.argosy.raft.RaftConfig;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.storage.DiskReplicaStore;
 import io.argosy.raft.storage.FaultyDisk;
+import io.argosy.wire.testing.Background;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -54,8 +55,8 @@ class RequestsDuringShutdownTest {
         replica.step();
 
         CompletableFuture<Boolean> othersWereHeard = replica.readIndex().handle((index, refused) -> {
-            CompletableFuture<Boolean> other =
-                    CompletableFuture.supplyAsync(() -> replica.readIndex().isCompletedExceptionally());
+            CompletableFuture<Boolean> other = CompletableFuture.supplyAsync(
+                    () -> replica.readIndex().isCompletedExceptionally(), Background.THREADS);
             return other.completeOnTimeout(false, 60, TimeUnit.SECONDS).join();
         });
         assertThat(replica.step()).isEqualTo(SteppedWorker.ENDED);

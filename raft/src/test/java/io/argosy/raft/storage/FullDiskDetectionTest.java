@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.argosy.raft.storage.Disk.DiskFile;
+import io.argosy.wire.testing.Host;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -55,7 +56,7 @@ class FullDiskDetectionTest {
 
     @Test
     void aJvmThatSpeaksGermanTellsAFullDisk() throws Exception {
-        assumeTrue(Files.exists(FULL), "this system has no device that is always full");
+        Host.assumeLinux("/dev/full");
         String output = run(
                 germanEnvironment(),
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -64,13 +65,17 @@ class FullDiskDetectionTest {
                 System.getProperty("java.class.path"),
                 FullDiskDetectionTest.class.getName());
 
-        assumeTrue(!output.toLowerCase(Locale.ROOT).contains("no space left"), "the system has no German texts");
+        assumeTrue(
+                !output.toLowerCase(Locale.ROOT).contains("no space left"),
+                "needs the German messages of the C library (package libc-l10n)");
         assertThat(output).contains(DiskFullException.class.getName(), FULL.toString());
     }
 
     /** The locale is made here: few machines have more than their own. */
     private Map<String, String> germanEnvironment() throws Exception {
-        assumeTrue(Files.exists(Path.of("/usr/share/i18n/locales/de_DE")), "this system cannot make a German locale");
+        assumeTrue(
+                Files.exists(Path.of("/usr/share/i18n/locales/de_DE")),
+                "needs the locale source de_DE (package locales)");
         // Compiling a UTF-8 locale takes seconds.
         String charset = LongRun.ENABLED ? "UTF-8" : "ISO-8859-1";
         String locale = "de_DE." + charset;

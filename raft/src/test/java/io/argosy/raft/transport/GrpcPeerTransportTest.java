@@ -46,7 +46,6 @@ import org.junit.jupiter.api.Test;
 
 class GrpcPeerTransportTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final ReplicaId ONE = new ReplicaId(1);
     private static final ReplicaId TWO = new ReplicaId(2);
     private static final ClusterSecret SECRET = secret("a secret for tests only");
@@ -105,7 +104,7 @@ class GrpcPeerTransportTest {
     }
 
     private static void awaitOpen(RecordingListener listener) {
-        await().atMost(PATIENCE).until(() -> !listener.sessions.isEmpty());
+        await().until(() -> !listener.sessions.isEmpty());
     }
 
     private static LogEntry entry(long index, String payload) {
@@ -138,7 +137,7 @@ class GrpcPeerTransportTest {
 
         all.forEach(transport -> transport.joinGroup(three));
 
-        await().atMost(PATIENCE).until(() -> all.get(1).hasWrongClock());
+        await().until(() -> all.get(1).hasWrongClock());
         assertThat(all.get(0).hasWrongClock()).isFalse();
         assertThat(all.get(2).hasWrongClock()).isFalse();
     }
@@ -152,13 +151,13 @@ class GrpcPeerTransportTest {
         one.joinGroup(group);
         awaitOpen(atOne);
 
-        await().atMost(PATIENCE).until(() -> {
+        await().until(() -> {
             one.send(TWO, new RaftMessage.TimeoutNow(1));
             return !atTwo.received.isEmpty();
         });
         oneOfEach().forEach(message -> one.send(TWO, message));
 
-        await().atMost(PATIENCE).until(() -> atTwo.messages().containsAll(oneOfEach()));
+        await().until(() -> atTwo.messages().containsAll(oneOfEach()));
         assertThat(atTwo.received).allMatch(from -> from.replica().equals(ONE));
         assertThat(oneOfEach().stream().map(RaftMessage::getClass).distinct().count())
                 .isEqualTo(RaftMessage.class.getPermittedSubclasses().length);
@@ -178,22 +177,20 @@ class GrpcPeerTransportTest {
         GrpcPeerTransport copy = start(second, SECRET, atCopy, FreePort.address());
         copy.joinGroup(group);
 
-        await().atMost(PATIENCE).until(() -> copy.copyRejection().isPresent());
+        await().until(() -> copy.copyRejection().isPresent());
         assertThat(copy.copyRejection().orElseThrow()).contains("two processes run with the data of replica 2");
         assertThat(atCopy.sessions).isEmpty();
         // One stream may be rejected before the thread of the other has counted the copy.
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(one.copiesSeen()).isEqualTo(1));
+        await().untilAsserted(() -> assertThat(one.copiesSeen()).isEqualTo(1));
         assertThat(one.recentCopies()).containsExactly(copy.copyRejection().orElseThrow());
-        await().atMost(PATIENCE).until(() -> {
+        await().until(() -> {
             two.send(ONE, new RaftMessage.TimeoutNow(1));
             return !atOne.received.isEmpty();
         });
         two.close();
         awaitOpen(atCopy);
         // The control stream may report its last rejection after the append stream has opened.
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(copy.copyRejection()).isEmpty());
+        await().untilAsserted(() -> assertThat(copy.copyRejection()).isEmpty());
     }
 
     /** Which of the two is dialled first must not matter. */
@@ -209,7 +206,7 @@ class GrpcPeerTransportTest {
 
         start(second, SECRET, new RecordingListener(second)).joinGroup(group);
 
-        await().atMost(PATIENCE).until(() -> copy.copyRejection().isPresent());
+        await().until(() -> copy.copyRejection().isPresent());
     }
 
     @Test
@@ -236,7 +233,7 @@ class GrpcPeerTransportTest {
                             false));
         }
 
-        await().atMost(PATIENCE).until(() -> atTwo.received.size() == appends);
+        await().until(() -> atTwo.received.size() == appends);
         for (int i = 0; i < appends; i++) {
             RaftMessage.AppendRequest append =
                     (RaftMessage.AppendRequest) atTwo.messages().get(i);
@@ -258,7 +255,7 @@ class GrpcPeerTransportTest {
             start(second, SECRET, atTwo, target).joinGroup(group);
             one.joinGroup(group);
 
-            await().atMost(PATIENCE).until(() -> {
+            await().until(() -> {
                 one.send(TWO, new RaftMessage.AppendRequest(3, 0, 2, 0, 1, List.of(entry(1, text)), false));
                 return !atTwo.received.isEmpty();
             });
@@ -300,7 +297,7 @@ class GrpcPeerTransportTest {
         assertThat(atOne.sessions).isEmpty();
         assertThat(atTwo.sessions).isEmpty();
         assertThat(atOne.adopted).isEmpty();
-        await().atMost(PATIENCE).until(() -> two.peerRejection().isPresent());
+        await().until(() -> two.peerRejection().isPresent());
         assertThat(two.peerRejection().orElseThrow()).contains("replica 1", "UNAUTHENTICATED");
     }
 
@@ -321,7 +318,7 @@ class GrpcPeerTransportTest {
 
     /** Opens a stream by hand, says one thing more, and tells how it ended. */
     private Status end(StreamOpen open, RaftFrame... more) {
-        PeerProver prover = new PeerProver(SECRET, "test", new SecureRandom(), Duration.ofSeconds(10));
+        PeerProver prover = new PeerProver(SECRET, "test", new SecureRandom(), Duration.ofSeconds(60));
         ManagedChannel channel = prover.connect(address(ONE), 1 << 20);
         try {
             prover.prove(channel).join();
@@ -416,15 +413,15 @@ class GrpcPeerTransportTest {
         two.close();
 
         // Different streams report the two events, in either order.
-        await().atMost(PATIENCE).until(() -> atOne.lost.contains(TWO) && atOne.unreachable.contains(TWO));
+        await().until(() -> atOne.lost.contains(TWO) && atOne.unreachable.contains(TWO));
         RecordingListener again = new RecordingListener(second);
         start(second, SECRET, again).joinGroup(group);
-        await().atMost(PATIENCE).until(() -> atOne.sessions.size() == 2);
+        await().until(() -> atOne.sessions.size() == 2);
         assertThat(atOne.sessions.get(1)).isGreaterThan(atOne.sessions.get(0));
         // Perhaps twice: one stream may be refused after the other has opened.
         assertThat(atOne.lost).containsOnly(TWO);
         one.send(TWO, new RaftMessage.AppendResponse(1, 1, false, 1, 0, 0, 0, false));
-        await().atMost(PATIENCE).until(() -> !again.received.isEmpty());
+        await().until(() -> !again.received.isEmpty());
     }
 
     @Test

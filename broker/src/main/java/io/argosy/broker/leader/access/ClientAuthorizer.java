@@ -36,6 +36,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -50,6 +51,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     private static final Logger log = LoggerFactory.getLogger(ClientAuthorizer.class);
 
     private final ClusterSecret secret;
+    private final LongSupplier nanoClock;
     private final MissingPermissionTracker missing;
     private volatile AccessTable table = AccessTable.NONE;
     private volatile List<String> managedByAll = List.of();
@@ -63,7 +65,8 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     private volatile boolean openToEverybody = true;
     private volatile BooleanSupplier knowsCluster = () -> true;
 
-    public ClientAuthorizer(ClusterSecret secret, InstantSource clock) {
+    public ClientAuthorizer(ClusterSecret secret, InstantSource clock, LongSupplier nanoClock) {
+        this.nanoClock = nanoClock;
         this.secret = secret;
         this.missing = new MissingPermissionTracker(clock);
     }
@@ -92,7 +95,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         AccessTable next;
         try {
             ClusterSettings content = ClusterSettings.parseFrom(settings.content());
-            next = AccessTable.of(content, secret, user -> olderSecretNanos.put(user, System.nanoTime()));
+            next = AccessTable.of(content, secret, user -> olderSecretNanos.put(user, nanoClock.getAsLong()));
             olderSecretNanos
                     .keySet()
                     .retainAll(content.getUsersList().stream()
@@ -125,7 +128,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
 
     /** Returns the users whose clients still sign requests with their old secret after a secret rotation. */
     public List<OlderSecret> olderSecrets() {
-        long now = System.nanoTime();
+        long now = nanoClock.getAsLong();
         return olderSecretNanos.entrySet().stream()
                 .map(used -> OlderSecret.newBuilder()
                         .setUser(used.getKey())

@@ -19,6 +19,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -109,15 +110,10 @@ public final class LogIndexer implements AutoCloseable {
      *
      * @param folder the directory of the index files, which may be deleted while the broker is stopped
      */
-    public static LogIndexer start(RaftNode node, MessageLog messageLog, InstantSource clock, Disk disk, Path folder) {
+    public static LogIndexer start(
+            RaftNode node, MessageLog messageLog, InstantSource clock, LongSupplier nanoClock, Disk disk, Path folder) {
         return start(
-                node,
-                messageLog,
-                clock,
-                disk,
-                folder,
-                PART_BYTES,
-                new HighWriteRateDetector(System::nanoTime)::isHighAfter);
+                node, messageLog, clock, disk, folder, PART_BYTES, new HighWriteRateDetector(nanoClock)::isHighAfter);
     }
 
     /**

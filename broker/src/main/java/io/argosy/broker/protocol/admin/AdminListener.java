@@ -25,6 +25,7 @@ import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 
 /** The gRPC server on the admin port. It also provides the admin service that users call on the client port. */
 public final class AdminListener implements AutoCloseable {
@@ -74,16 +75,17 @@ public final class AdminListener implements AutoCloseable {
         AdminRpcTable calls = new AdminRpcTable(dependencies, leaderAdmin, features, changes, clock);
         ServerServiceDefinition service = calls.service();
         ClientAuthorizer rights = dependencies.rights();
+        LongSupplier nanoClock = dependencies.leading().timers()::nanoTime;
         builder.addService(ServerInterceptors.intercept(
                 service,
-                new AuditInterceptor(changes, calls, words, threads),
+                new AuditInterceptor(changes, calls, words, threads, nanoClock),
                 new AdminAuthInterceptors.ClusterSecretInterceptor(rights)));
         // Admin requests that users send to the client port get their own thread pool, so that they cannot starve
         // requests on the admin port.
         userThreads = new BlockingRpcExecutor("operators", THREADS, WAITING_MAX);
         forUsers = ServerInterceptors.intercept(
                 service,
-                new AuditInterceptor(changes, calls, words, userThreads),
+                new AuditInterceptor(changes, calls, words, userThreads, nanoClock),
                 new AdminPermissionInterceptor(calls),
                 new AdminAuthInterceptors.UserAuthInterceptor(rights));
         server = builder.build().start();

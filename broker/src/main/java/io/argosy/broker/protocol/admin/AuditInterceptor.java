@@ -18,6 +18,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,17 +36,24 @@ final class AuditInterceptor implements ServerInterceptor {
     private final AdminRpcTable calls;
     private final AuditEventFormatter words;
     private final ServerInterceptor threads;
+    private final LongSupplier nanoClock;
 
     /**
      * Creates the interceptor.
      *
      * @param threads an interceptor that moves a call to the admin thread pool, where both auditing and execution run
      */
-    AuditInterceptor(AuditRecorder changes, AdminRpcTable calls, AuditEventFormatter words, ServerInterceptor threads) {
+    AuditInterceptor(
+            AuditRecorder changes,
+            AdminRpcTable calls,
+            AuditEventFormatter words,
+            ServerInterceptor threads,
+            LongSupplier nanoClock) {
         this.changes = changes;
         this.calls = calls;
         this.words = words;
         this.threads = threads;
+        this.nanoClock = nanoClock;
     }
 
     @Override
@@ -86,7 +94,7 @@ final class AuditInterceptor implements ServerInterceptor {
                 Runnable change = Context.current().wrap(super::onHalfClose);
                 String caller = operator.toProto().toString();
                 AuditedChange running = new AuditedChange(caller, what.get());
-                OptionalLong noted = recent.begin(caller, what.get().changeKey(), System.nanoTime());
+                OptionalLong noted = recent.begin(caller, what.get().changeKey(), nanoClock.getAsLong());
                 if (noted.isPresent()) {
                     told.begin(running, noted.getAsLong());
                     change.run();
@@ -163,8 +171,8 @@ final class AuditInterceptor implements ServerInterceptor {
                         : AdminResponses.status(AdminCode.ADMIN_CODE_INTERNAL, String.valueOf(end.getDescription()));
                 long about = number;
                 running.filter(change -> outcome.getCode() != AdminCode.ADMIN_CODE_OK || change.what.isMultiStep())
-                        .ifPresent(change ->
-                                recent.allowReuse(change.caller, change.what.changeKey(), about, System.nanoTime()));
+                        .ifPresent(change -> recent.allowReuse(
+                                change.caller, change.what.changeKey(), about, nanoClock.getAsLong()));
                 var unused = changes.recordOutcome(about, outcome(outcome)).thenAccept(answer -> {
                     if (answer.getStatus().getCode() != AdminCode.ADMIN_CODE_OK) {
                         log.warn(

@@ -30,6 +30,7 @@ record RemotingApiCall(RemotingRequest request, String group, Duration timeout, 
 
     /** Invokes the method. The result or the error arrives on any thread. */
     <Q, R> void invoke(Method<Q, R> method, Q argument, Consumer<R> onResult) {
+        RemotingClientSessions sessions = RemotingClientSessions.of(request);
         CallContext context = new CallContext(
                 request.clientId(group),
                 request.user.isEmpty() ? AuthenticationResult.NONE : new AuthenticationResult(request.user, ""),
@@ -38,13 +39,9 @@ record RemotingApiCall(RemotingRequest request, String group, Duration timeout, 
                 ClientLanguageCodes.version(request.frame.version()),
                 request.isolatedNamespace(),
                 "",
-                System.nanoTime() + timeout.toNanos(),
+                sessions.nanoClock.getAsLong() + timeout.toNanos(),
                 0);
-        method.invoke(
-                RemotingClientSessions.of(request).api.apply(request),
-                context,
-                argument,
-                new Callback<>(request, onResult, onError));
+        method.invoke(sessions.api.apply(request), context, argument, new Callback<>(request, onResult, onError));
     }
 
     static void reject(RemotingRequest request, BrokerError error) {

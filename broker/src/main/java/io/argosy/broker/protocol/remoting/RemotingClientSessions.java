@@ -50,6 +50,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.ToIntFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -94,6 +95,7 @@ final class RemotingClientSessions implements RemotingClientState {
 
     final RemotingConnection connection;
     final Function<RemotingRequest, BrokerApi> api;
+    final LongSupplier nanoClock;
     final PullRedirectDelay redirects = new PullRedirectDelay();
 
     private final int replicaId;
@@ -120,7 +122,8 @@ final class RemotingClientSessions implements RemotingClientState {
             RouteSource routes,
             RemotingClientRegistry clients,
             AdminQueryHandler tools,
-            InstantSource clock) {
+            InstantSource clock,
+            LongSupplier nanoClock) {
         this.connection = connection;
         this.api = api;
         this.replicaId = replicaId;
@@ -128,6 +131,7 @@ final class RemotingClientSessions implements RemotingClientState {
         this.clients = clients;
         this.tools = tools;
         this.clock = clock;
+        this.nanoClock = nanoClock;
     }
 
     /** Returns the sessions of the connection on which the request arrived. */

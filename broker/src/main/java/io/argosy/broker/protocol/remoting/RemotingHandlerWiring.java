@@ -24,6 +24,7 @@ import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 
@@ -61,11 +62,13 @@ public final class RemotingHandlerWiring {
      * Creates the handlers and registers them by request code.
      *
      * @param api returns the broker API through which a request is served
+     * @param nanoClock the clock of the deadlines that are passed to that API
      */
     public RemotingHandlerWiring(
             RemotingDispatcher.Dependencies server,
             Dependencies dependencies,
-            Function<RemotingRequest, BrokerApi> api) {
+            Function<RemotingRequest, BrokerApi> api,
+            LongSupplier nanoClock) {
         RouteSource routes = server.routes();
         RemotingAccessControl keys = server.keys();
         InstantSource clock = server.clock();
@@ -141,8 +144,8 @@ public final class RemotingHandlerWiring {
         handlers.put(RequestCode.DELETE_GROUP, changes::deleteGroup);
         handlers.put(RequestCode.RESET_OFFSETS, changes::seek);
 
-        Function<RemotingConnection, RemotingClientState> states = connection ->
-                new RemotingClientSessions(connection, api, dependencies.self, routes, clients, queries, clock);
+        Function<RemotingConnection, RemotingClientState> states = connection -> new RemotingClientSessions(
+                connection, api, dependencies.self, routes, clients, queries, clock, nanoClock);
         var broker = new RemotingDispatcher.BrokerExtension(
                 dependencies.brokerGroup, handlers, states, dependencies.operators, dependencies.closed);
         protocol = new RemotingDispatcher(server, Optional.of(broker));

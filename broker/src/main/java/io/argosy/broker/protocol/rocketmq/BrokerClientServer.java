@@ -151,7 +151,11 @@ public final class BrokerClientServer implements AutoCloseable {
                 dependencies.clock());
         Optional<RemotingHandlerWiring> classic = dependencies
                 .remoting()
-                .map(broker -> new RemotingHandlerWiring(server, broker, ForwardingBrokerApi::new));
+                .map(broker -> new RemotingHandlerWiring(
+                        server,
+                        broker,
+                        request -> new ForwardingBrokerApi(request, timers::nanoTime),
+                        timers::nanoTime));
         statusChecks = new TransactionCheckDispatcher(
                 classic.map(remoting -> remoting.producers(telemetry)).orElse(telemetry), timers);
         relayService = new RelayService(dependencies, rejected, statusChecks);
@@ -162,6 +166,7 @@ public final class BrokerClientServer implements AutoCloseable {
                 dependencies.leadership(),
                 dependencies.catchUp(),
                 dependencies.othersMayLead(),
+                dependencies.limits().leaderlessMax(),
                 () -> {
                     router.portClosed();
                     telemetry.completeAll();

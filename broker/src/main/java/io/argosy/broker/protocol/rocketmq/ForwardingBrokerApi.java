@@ -64,6 +64,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 
 /**
  * Implements the broker API on any replica, for one request of RocketMQ's remoting (TCP) protocol. Each API call is
@@ -74,8 +75,9 @@ import java.util.function.Function;
  * <p>If a call gets no response, because of a timeout or a closed connection, the remoting request fails directly.
  *
  * @param origin the remoting request, whose connection and user the calls are attributed to
+ * @param nanoClock the clock of the calls' deadlines
  */
-public record ForwardingBrokerApi(RemotingRequest origin) implements BrokerApi {
+public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock) implements BrokerApi {
 
     /**
      * The number of an extra protobuf field that replicas add to gRPC messages on behalf of remoting clients. In a send
@@ -307,8 +309,8 @@ public record ForwardingBrokerApi(RemotingRequest origin) implements BrokerApi {
         });
     }
 
-    private static Duration timeout(CallContext context) {
-        return Duration.ofNanos(Math.max(1, context.deadlineNanos() - System.nanoTime()));
+    private Duration timeout(CallContext context) {
+        return Duration.ofNanos(Math.max(1, context.deadlineNanos() - nanoClock.getAsLong()));
     }
 
     private static <R> void end(Completion<R> completion, Status status, R result) {

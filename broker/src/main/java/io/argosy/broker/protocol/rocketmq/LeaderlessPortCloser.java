@@ -25,9 +25,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class LeaderlessPortCloser implements AutoCloseable {
 
-    /** The time without a leader after which the client port closes. A normal election takes far less time. */
-    static final Duration LEADERLESS_MAX = Duration.ofSeconds(5);
-
     /**
      * How long a former leader keeps its client port open after noticing that it cannot reach a majority. It notices
      * that after one election timeout, so the port closes within two seconds in total.
@@ -51,6 +48,7 @@ public final class LeaderlessPortCloser implements AutoCloseable {
     private final LeadershipView leadership;
     private final StartupCatchUpStatus catchUp;
     private final BooleanSupplier othersMayLead;
+    private final Duration leaderlessMax;
     private final Runnable endStreams;
     private final MonotonicScheduler timers;
 
@@ -74,6 +72,7 @@ public final class LeaderlessPortCloser implements AutoCloseable {
             LeadershipView leadership,
             StartupCatchUpStatus catchUp,
             BooleanSupplier othersMayLead,
+            Duration leaderlessMax,
             Runnable endStreams,
             MonotonicScheduler timers) {
         this.address = address;
@@ -81,6 +80,7 @@ public final class LeaderlessPortCloser implements AutoCloseable {
         this.leadership = leadership;
         this.catchUp = catchUp;
         this.othersMayLead = othersMayLead;
+        this.leaderlessMax = leaderlessMax;
         this.endStreams = endStreams;
         this.timers = timers;
     }
@@ -164,7 +164,7 @@ public final class LeaderlessPortCloser implements AutoCloseable {
         // If this replica was the leader of the current term and has stepped down, it cannot reach a majority. Had
         // another replica been elected instead, the term would have changed.
         boolean lostTheOthers = ledTerm.equals(OptionalLong.of(view.term())) && othersMayLead.getAsBoolean();
-        Duration patience = lostTheOthers ? ISOLATED_LEADER_MAX : LEADERLESS_MAX;
+        Duration patience = lostTheOthers ? ISOLATED_LEADER_MAX : leaderlessMax;
         long leftNanos = leaderlessSinceNanos.getAsLong() + patience.toNanos() - nowNanos;
         if (leftNanos > 0) {
             checkIn(leftNanos);

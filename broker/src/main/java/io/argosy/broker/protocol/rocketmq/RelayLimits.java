@@ -11,10 +11,22 @@ import java.time.Duration;
  * @param pauseMin the initial backoff before a call is retried at the same leader; 10 ms by default, doubled on each
  *     retry
  * @param pauseMax the maximum retry backoff; 40 ms by default
+ * @param leaderlessMax the time without a leader after which the client port closes; 5 s by default, which is far
+ *     longer than a normal election
  */
 public record RelayLimits(
-        Duration holdMax, Duration deadlineMargin, long heldBytesMax, Duration pauseMin, Duration pauseMax) {
+        Duration holdMax,
+        Duration deadlineMargin,
+        long heldBytesMax,
+        Duration pauseMin,
+        Duration pauseMax,
+        Duration leaderlessMax) {
 
     public static final RelayLimits DEFAULT = new RelayLimits(
-            Duration.ofMillis(2500), Duration.ofMillis(500), 32L << 20, Duration.ofMillis(10), Duration.ofMillis(40));
+            Duration.ofMillis(2500),
+            Duration.ofMillis(500),
+            32L << 20,
+            Duration.ofMillis(10),
+            Duration.ofMillis(40),
+            Duration.ofSeconds(5));
 }

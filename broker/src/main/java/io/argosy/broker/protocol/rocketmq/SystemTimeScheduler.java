@@ -7,17 +7,23 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor.DiscardPolicy;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Implements {@link MonotonicScheduler} with the system clock and a dedicated daemon thread. */
+/**
+ * Implements {@link MonotonicScheduler} with a dedicated daemon thread. Delays elapse in real time, even if a test has
+ * stopped the given clock.
+ */
 public final class SystemTimeScheduler implements MonotonicScheduler, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(SystemTimeScheduler.class);
 
     private final ScheduledThreadPoolExecutor executor;
+    private final LongSupplier nanoClock;
 
-    public SystemTimeScheduler(String threadName) {
+    public SystemTimeScheduler(String threadName, LongSupplier nanoClock) {
+        this.nanoClock = nanoClock;
         executor = new ScheduledThreadPoolExecutor(1, DaemonThreads.named(threadName), new DiscardPolicy());
         executor.setRemoveOnCancelPolicy(true);
         executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
@@ -25,7 +31,7 @@ public final class SystemTimeScheduler implements MonotonicScheduler, AutoClosea
 
     @Override
     public long nanoTime() {
-        return System.nanoTime();
+        return nanoClock.getAsLong();
     }
 
     @Override

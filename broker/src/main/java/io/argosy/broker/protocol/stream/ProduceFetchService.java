@@ -61,6 +61,7 @@ public final class ProduceFetchService implements LongLivedStreamService {
     private final ProduceMeter meter;
 
     private final ClientLimits limits;
+    private final ProduceLimits streamLimits;
     private final ByteBudget requests;
     private final AtomicLong inFlightBytes = new AtomicLong();
     private final ProducerIdOwnership owners;
@@ -78,6 +79,7 @@ public final class ProduceFetchService implements LongLivedStreamService {
             Supplier<List<Replica>> replicas,
             ProduceRelayConnections relays,
             ClientLimits limits,
+            ProduceLimits streamLimits,
             ProduceMeter meter) {
         this.fetching = fetching;
         this.layer = fetching.leading();
@@ -86,6 +88,7 @@ public final class ProduceFetchService implements LongLivedStreamService {
         this.relays = relays;
         this.meter = meter;
         this.limits = limits;
+        this.streamLimits = streamLimits;
         this.requests = limits.requests();
         MonotonicScheduler timers = layer.timers();
         this.owners = new ProducerIdOwnership(timers::nanoTime);
@@ -102,7 +105,7 @@ public final class ProduceFetchService implements LongLivedStreamService {
                 .build();
         return ServerServiceDefinition.builder(descriptor)
                 .addMethod(PRODUCE_SERVER, (call, headers) -> {
-                    ClientConnection.of(call).widen(ProduceLimits.DEFAULT.windowBytes());
+                    ClientConnection.of(call).widen(streamLimits.windowBytes());
                     return open(call, fetching.caller(call, headers), false);
                 })
                 .addMethod(FETCH, fetching::open)
@@ -197,7 +200,11 @@ public final class ProduceFetchService implements LongLivedStreamService {
      * taking the request memory of other users.
      */
     public long throttledBytesMax() {
-        return Math.min(ProduceLimits.DEFAULT.streamBytesMax(), requests.max() / SLOWED_PARTS);
+        return Math.min(streamLimits.streamBytesMax(), requests.max() / SLOWED_PARTS);
+    }
+
+    ProduceLimits streamLimits() {
+        return streamLimits;
     }
 
     ProduceMeter meter() {

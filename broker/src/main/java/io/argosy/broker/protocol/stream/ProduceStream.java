@@ -149,7 +149,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             inFlightRequests++;
             waiting.add(request);
             waitingBytes += sizeBytes;
-            if (inFlightBytes < ProduceLimits.DEFAULT.streamBytesMax()) {
+            if (inFlightBytes < service.streamLimits().streamBytesMax()) {
                 call.request(1);
             } else {
                 paused = true;
@@ -190,7 +190,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             return Optional.empty();
         }
         long nowNanos = layer.timers().nanoTime();
-        long holdNanos = first.arrivalNanos + ProduceLimits.DEFAULT.holdMax().toNanos() - nowNanos;
+        long holdNanos = first.arrivalNanos + service.streamLimits().holdMax().toNanos() - nowNanos;
         if (!view.self() && view.leader().isEmpty() && holdNanos > 0) {
             hold(holdNanos);
             return Optional.empty();
@@ -421,7 +421,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
                 return;
             }
             call.sendMessage(request.outcomes.build());
-            if (paused && inFlightBytes < ProduceLimits.DEFAULT.streamBytesMax()) {
+            if (paused && inFlightBytes < service.streamLimits().streamBytesMax()) {
                 paused = false;
                 call.request(1);
             }

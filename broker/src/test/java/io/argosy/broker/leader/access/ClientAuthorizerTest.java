@@ -50,7 +50,7 @@ class ClientAuthorizerTest {
                 .encode();
         ClusterSettingsApplier settings = new ClusterSettingsApplier(new InMemoryStateStore());
         settings.sequence(LogEntry.of(1, 1, EntryType.COMMAND, payload), payload, 1);
-        ClientAuthorizer rights = new ClientAuthorizer(CLUSTER, InstantSource.system());
+        ClientAuthorizer rights = new ClientAuthorizer(CLUSTER, InstantSource.system(), () -> 0);
         rights.follow(settings);
         return rights;
     }

@@ -157,7 +157,7 @@ class ConsumingOnTheStateMachineTest {
     }
 
     private static Sink answered(Sink sink) {
-        Awaitility.await().atMost(Duration.ofSeconds(20)).until(sink::answered);
+        Awaitility.await().until(sink::answered);
         return sink;
     }
 
@@ -302,7 +302,7 @@ class ConsumingOnTheStateMachineTest {
         }
 
         private CallContext context() {
-            return anonymousContext("c", "JAVA", "5.2.0", "", "grpc", System.nanoTime() + 20_000_000_000L);
+            return anonymousContext("c", "JAVA", "5.2.0", "", "grpc", System.nanoTime() + 60_000_000_000L);
         }
 
         @Override

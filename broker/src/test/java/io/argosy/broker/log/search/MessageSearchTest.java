@@ -78,7 +78,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MessageSearchTest {
 
     private static final long PART_BYTES = 4 << 10;
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @TempDir
     private Path folder;
@@ -92,7 +91,7 @@ class MessageSearchTest {
     private Optional<LogIndexer> indexer = Optional.empty();
     private long partBytes = PART_BYTES;
     private volatile boolean busy;
-    private LongSupplier nanoClock = System::nanoTime;
+    private LongSupplier nanoClock = () -> 0;
 
     @AfterEach
     void stop() throws IOException {
@@ -138,11 +137,10 @@ class MessageSearchTest {
     /** Until all but the last entries have their filter. */
     private void awaitIndex() {
         MessageSearch search = search();
-        await().atMost(PATIENCE)
-                .until(() -> search.index().files().parts().values().stream()
-                                .mapToLong(IndexedLogRange::logBytes)
-                                .sum()
-                        > leader.raft.status().logBytes() - 3 * PART_BYTES);
+        await().until(() -> search.index().files().parts().values().stream()
+                        .mapToLong(IndexedLogRange::logBytes)
+                        .sum()
+                > leader.raft.status().logBytes() - 3 * PART_BYTES);
     }
 
     private static String id(int number) {
@@ -805,11 +803,11 @@ class MessageSearchTest {
         log.missingBelow = 150;
         search();
         NavigableMap<Long, IndexedLogRange> parts = search().index().files().parts();
-        await().atMost(PATIENCE).until(() -> parts.containsKey(150L));
+        await().until(() -> parts.containsKey(150L));
 
         log.missingBelow = 0;
 
-        await().atMost(PATIENCE).until(() -> parts.containsKey(1L));
+        await().until(() -> parts.containsKey(1L));
         awaitIndex();
     }
 
@@ -847,7 +845,7 @@ class MessageSearchTest {
         log.uncachedBelow = leader.raft.status().lastIndex() + 1;
         busy = true;
         LogIndexer index = search().index();
-        await().atMost(PATIENCE).pollInterval(Duration.ofMillis(10)).until(() -> {
+        await().pollInterval(Duration.ofMillis(10)).until(() -> {
             for (int i = 0; i < 20; i++) {
                 send("orders", i, "late");
             }
@@ -859,12 +857,11 @@ class MessageSearchTest {
         busy = false;
 
         long last = index.files().parts().lastEntry().getValue().to();
-        await().atMost(PATIENCE)
-                .until(() -> LongStream.rangeClosed(1, last)
-                        .allMatch(at -> index.files().parts().values().stream()
-                                        .filter(part -> part.from() <= at && at <= part.to())
-                                        .count()
-                                == 1));
+        await().until(() -> LongStream.rangeClosed(1, last)
+                .allMatch(at -> index.files().parts().values().stream()
+                                .filter(part -> part.from() <= at && at <= part.to())
+                                .count()
+                        == 1));
     }
 
     @Test
@@ -872,7 +869,7 @@ class MessageSearchTest {
         send("orders", 1, "k");
         long before = leader.raft.status().lastIndex();
         LogIndexer index = search().index();
-        await().atMost(PATIENCE).until(() -> {
+        await().until(() -> {
             send("orders", 2, "k");
             return index.committedBy(leader.raft.status().lastIndex() - 1).isPresent();
         });

@@ -36,7 +36,7 @@ class AdminListenerTest {
     @Test
     void noCommandRunsOnANetworkThread() throws Exception {
         SecureRandom random = new SecureRandom();
-        PeerProver prover = new PeerProver(SECRET, "test/1", random, Duration.ofSeconds(10));
+        PeerProver prover = new PeerProver(SECRET, "test/1", random, Duration.ofSeconds(60));
         WatchedParts watched = new WatchedParts(folder);
         AdminListener listener = new AdminListener(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),

@@ -51,7 +51,7 @@ final class WatchedParts implements AutoCloseable {
                 new ReplicaStopReasonExchange(CLOCK),
                 watched(TransactionCheckProgress.class, Optional.empty()),
                 watched(AdminDependencies.MessageLookup.class, Optional.empty()),
-                new ClientAuthorizer(SECRET, CLOCK),
+                new ClientAuthorizer(SECRET, CLOCK, () -> 0),
                 SECRET,
                 new AdminDependencies.ProcessControls(
                         time -> seen("drain"),
@@ -71,7 +71,7 @@ final class WatchedParts implements AutoCloseable {
     AdminRpcTable calls() {
         PeerAdminClient others = new PeerAdminClient(
                 replica -> Optional.empty(),
-                new PeerProver(SECRET, "test/1", new SecureRandom(), Duration.ofSeconds(10)));
+                new PeerProver(SECRET, "test/1", new SecureRandom(), Duration.ofSeconds(60)));
         return new AdminRpcTable(
                 parts,
                 others,

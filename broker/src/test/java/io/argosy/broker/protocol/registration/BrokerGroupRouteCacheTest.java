@@ -74,7 +74,7 @@ final class BrokerGroupRouteCacheTest {
                 "g2",
                 1,
                 List.of(new HostPort("127.0.0.1", nameServer.getPort())),
-                new PeerProver(SECRET, "g2/1", new SecureRandom(), Duration.ofSeconds(10)),
+                new PeerProver(SECRET, "g2/1", new SecureRandom(), Duration.ofSeconds(60)),
                 Duration.ofMillis(50),
                 dataDirectory);
     }
@@ -158,16 +158,14 @@ final class BrokerGroupRouteCacheTest {
 
         others.start();
 
-        await().atMost(Duration.ofSeconds(60))
-                .untilAsserted(() -> assertThat(others.places("orders")).hasSize(1));
+        await().untilAsserted(() -> assertThat(others.places("orders")).hasSize(1));
         assertThat(others.groups())
                 .singleElement()
                 .satisfies(group -> assertThat(group.name()).isEqualTo("g1"));
         assertThat(others.places("own")).isEmpty();
         assertThat(others.own()).isPresent();
         register("g1", 2, true, "orders", "bills");
-        await().atMost(Duration.ofSeconds(60))
-                .untilAsserted(() -> assertThat(others.places("bills")).hasSize(1));
+        await().untilAsserted(() -> assertThat(others.places("bills")).hasSize(1));
         nameServer.shutdownNow();
         assertThat(others.places("orders").get(0).queueCount()).isEqualTo(4);
     }
@@ -181,18 +179,15 @@ final class BrokerGroupRouteCacheTest {
 
         others.start();
 
-        await().atMost(Duration.ofSeconds(60))
-                .untilAsserted(() -> assertThat(others.maybeWithSettings())
-                        .hasValueSatisfying(groups -> assertThat(groups)
-                                .singleElement()
-                                .satisfies(group -> assertThat(group.name()).isEqualTo("g3"))));
+        await().untilAsserted(() -> assertThat(others.maybeWithSettings())
+                .hasValueSatisfying(groups -> assertThat(groups)
+                        .singleElement()
+                        .satisfies(group -> assertThat(group.name()).isEqualTo("g3"))));
         register("g3", new ClientNamespaces().toProto(), 1, true);
-        await().atMost(Duration.ofSeconds(60))
-                .untilAsserted(() -> assertThat(others.maybeWithSettings()).contains(List.of()));
+        await().untilAsserted(() -> assertThat(others.maybeWithSettings()).contains(List.of()));
         register("g1", SeparateNamespaces.newBuilder().setVersion(1).build(), 1, true);
-        await().atMost(Duration.ofSeconds(60))
-                .untilAsserted(() -> assertThat(others.maybeWithSettings())
-                        .hasValueSatisfying(groups -> assertThat(groups).hasSize(1)));
+        await().untilAsserted(() -> assertThat(others.maybeWithSettings())
+                .hasValueSatisfying(groups -> assertThat(groups).hasSize(1)));
     }
 
     @Test

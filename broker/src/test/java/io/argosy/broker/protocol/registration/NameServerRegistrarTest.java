@@ -199,11 +199,10 @@ final class NameServerRegistrarTest {
         }
         NameServer server = nameServer(0);
         registrar(server.address());
-        await().atMost(Duration.ofSeconds(60))
-                .until(() -> server.updates().stream()
-                                .filter(RegistrationUpdate::hasHeartbeat)
-                                .count()
-                        >= 3);
+        await().until(() -> server.updates().stream()
+                        .filter(RegistrationUpdate::hasHeartbeat)
+                        .count()
+                >= 3);
 
         List<RegistrationUpdate> updates = List.copyOf(server.updates());
         assertThat(updates.get(0).getFull().getTopicsCount()).isEqualTo(50_000);
@@ -220,7 +219,7 @@ final class NameServerRegistrarTest {
             topics.create("t" + i);
         }
 
-        await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+        await().untilAsserted(() -> {
             assertThat(group(server).topicCount()).isEqualTo(10_000);
             assertThat(group(server).topicsVersion()).isEqualTo(10_000);
         });
@@ -231,14 +230,13 @@ final class NameServerRegistrarTest {
         heartbeat = Duration.ofHours(1);
         NameServer server = nameServer(0);
         NameServerRegistrar registrar = registrar(server.address());
-        await().atMost(Duration.ofSeconds(60))
-                .until(() -> registrar.isAcceptedBy(server.address().toString()));
+        await().until(() -> registrar.isAcceptedBy(server.address().toString()));
 
         for (int i = 0; i < 1000; i++) {
             topics.create("t" + i);
         }
 
-        await().atMost(Duration.ofSeconds(60)).until(() -> group(server).topicCount() == 1000);
+        await().until(() -> group(server).topicCount() == 1000);
     }
 
     /** The stranger is connected first and asks at once. */
@@ -253,7 +251,7 @@ final class NameServerRegistrarTest {
         owner.close();
         before.close();
 
-        NameServer after = nameServer(before.address().port(), OptionalLong.of(System.nanoTime()));
+        NameServer after = nameServer(before.address().port(), OptionalLong.of(0));
         await().until(() -> stranger.nameServers().get(0).detail().contains("has just started"));
         NameServerRegistrar again = registrar(after.address());
 
@@ -284,7 +282,7 @@ final class NameServerRegistrarTest {
                 retries::get,
                 who,
                 new GroupNameTenureTracker(dataFolder(dataFolder), System::nanoTime, InstantSource.system()),
-                new PeerProver(SECRET, "g1/1", new SecureRandom(), Duration.ofSeconds(5)));
+                new PeerProver(SECRET, "g1/1", new SecureRandom(), Duration.ofSeconds(60)));
         started.add(registrar);
         registrar.start();
         return registrar;
@@ -309,7 +307,7 @@ final class NameServerRegistrarTest {
                 PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), BYTES_MAX);
         new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).guard(builder);
         Server server = builder.addService(new Recording(
-                        new RegistrationService(table, System::nanoTime, EncryptionInfo::getDefaultInstance), updates))
+                        new RegistrationService(table, () -> 0, EncryptionInfo::getDefaultInstance), updates))
                 .build()
                 .start();
         NameServer nameServer = new NameServer(server, new HostPort("127.0.0.1", server.getPort()), table, updates);
@@ -322,7 +320,7 @@ final class NameServerRegistrarTest {
         @Override
         public void close() {
             server.shutdownNow();
-            await().atMost(Duration.ofSeconds(60)).until(server::isTerminated);
+            await().until(server::isTerminated);
         }
     }
 

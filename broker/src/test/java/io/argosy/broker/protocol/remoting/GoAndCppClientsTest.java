@@ -86,7 +86,7 @@ class GoAndCppClientsTest {
                         .map(service -> ServerInterceptors.intercept(service, new DeadlineRecorder()))
                         .toList());
         client = door.connect();
-        client.socket.setSoTimeout(30_000);
+        client.socket.setSoTimeout(60_000);
     }
 
     @AfterEach

@@ -188,7 +188,8 @@ final class TestRemotingServer implements AutoCloseable {
                         openGate(),
                         host -> CompletableFuture.completedFuture(List.of()),
                         (topic, queueCount, task) -> task.run()),
-                ForwardingBrokerApi::new);
+                request -> new ForwardingBrokerApi(request, () -> 0),
+                () -> 0);
         clients = handlers.clients;
         protocol = self == 0 ? new RemotingDispatcher(common, Optional.empty()) : handlers.protocol();
         server = ClientListenerFactory.builder(

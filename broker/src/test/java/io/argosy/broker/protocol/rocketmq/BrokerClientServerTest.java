@@ -34,7 +34,6 @@ import io.argosy.wire.grpc.MarshallerOverrides;
 import io.argosy.wire.protocol.Statuses;
 import io.grpc.CallOptions;
 import io.grpc.Context;
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
@@ -54,12 +53,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Clients without any logic of their own against three replicas whose leader the test moves. */
 final class BrokerClientServerTest {
 
-    private static final RelayLimits SHORT_HOLD = new RelayLimits(
-            java.time.Duration.ofMillis(300),
-            java.time.Duration.ofMillis(500),
-            1 << 20,
-            java.time.Duration.ofMillis(10),
-            java.time.Duration.ofMillis(40));
+    private static final RelayLimits SHORT_HOLD =
+            ToyGroup.limits(java.time.Duration.ofMillis(300), java.time.Duration.ofMillis(500), 1 << 20);
 
     private ToyGroup group;
     private final List<ToyClient> clients = new ArrayList<>();
@@ -206,27 +201,19 @@ final class BrokerClientServerTest {
     }
 
     @Test
-    void holdEndsBeforeTheClientsDeadline() {
-        ToyClient client = clientOf(1);
-        // The answer has half a second for its way, which a busy machine misses now and then.
-        SendMessageResponse response = await().ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-                .until(
-                        () -> client.blocking()
-                                .withDeadlineAfter(1500, TimeUnit.MILLISECONDS)
-                                .sendMessage(ToyClient.send("m1")),
-                        SendMessageResponse::hasStatus);
+    void holdEndsBeforeTheClientsDeadline() throws Exception {
+        // The client's deadline is a minute away, and the margin leaves nearly all of that time for the response.
+        restartWith(ToyGroup.limits(
+                java.time.Duration.ofHours(1), java.time.Duration.ofMillis(59_700), SHORT_HOLD.heldBytesMax()));
+
+        SendMessageResponse response = clientOf(1).blocking().sendMessage(ToyClient.send("m1"));
 
         assertThat(response.getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
     }
 
     @Test
     void heldBytesAreBounded() throws Exception {
-        restartWith(new RelayLimits(
-                ToyGroup.LONG_HOLD.holdMax(),
-                java.time.Duration.ofMillis(500),
-                1 << 20,
-                java.time.Duration.ofMillis(10),
-                java.time.Duration.ofMillis(40)));
+        restartWith(ToyGroup.limits(ToyGroup.LONG_HOLD.holdMax(), java.time.Duration.ofMillis(500), 1 << 20));
         ToyClient client = clientOf(1);
         ByteString body = ByteString.copyFrom(new byte[600 << 10]);
         ListenableFuture<SendMessageResponse> first = client.future().sendMessage(ToyClient.send("m1", body));

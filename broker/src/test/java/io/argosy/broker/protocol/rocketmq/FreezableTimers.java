@@ -16,7 +16,7 @@ final class FreezableTimers implements MonotonicScheduler, AutoCloseable {
     private volatile OptionalLong frozenNanos = OptionalLong.empty();
 
     FreezableTimers(String threadName) {
-        real = new SystemTimeScheduler(threadName);
+        real = new SystemTimeScheduler(threadName, System::nanoTime);
     }
 
     void freeze() {

@@ -54,6 +54,7 @@ final class LeaderlessPortCloserTest {
                 leadership,
                 catchUp,
                 () -> othersMayLead,
+                RelayLimits.DEFAULT.leaderlessMax(),
                 () -> {},
                 timers);
         listener.start();

@@ -3,6 +3,8 @@ package io.argosy.broker.protocol.rocketmq;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.broker.OfficialOrders;
+import io.argosy.wire.testing.Background;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,7 +39,7 @@ final class RocketMqJavaClientTest {
 
     @BeforeEach
     void start() throws Exception {
-        group = new ToyGroup(RelayLimits.DEFAULT);
+        group = new ToyGroup(ToyGroup.LONG_HOLD);
     }
 
     @AfterEach
@@ -93,7 +95,7 @@ final class RocketMqJavaClientTest {
             producer.send(message("first"));
             producer.send(message("second"));
 
-            await().atMost(Duration.ofSeconds(60)).until(() -> received.size() == 2);
+            await().until(() -> received.size() == 2);
         }
     }
 
@@ -103,12 +105,14 @@ final class RocketMqJavaClientTest {
         List<String> acknowledged = Collections.synchronizedList(new ArrayList<>());
         try (Producer producer = producer(false)) {
             group.elect(1);
-            CompletableFuture<Void> sends = CompletableFuture.runAsync(() -> {
-                for (int i = 0; i < 60; i++) {
-                    acknowledged.add(sent(producer, "body " + i));
-                    sent.incrementAndGet();
-                }
-            });
+            CompletableFuture<Void> sends = CompletableFuture.runAsync(
+                    () -> {
+                        for (int i = 0; i < 60; i++) {
+                            acknowledged.add(sent(producer, "body " + i));
+                            sent.incrementAndGet();
+                        }
+                    },
+                    Background.THREADS);
             for (int next : new int[] {2, 3, 1, 2}) {
                 int before = sent.get();
                 await().until(() -> sent.get() > before + 5 || sends.isDone());
@@ -164,10 +168,6 @@ final class RocketMqJavaClientTest {
     }
 
     private ClientConfiguration configuration(boolean tls) {
-        return ClientConfiguration.newBuilder()
-                .setEndpoints(group.endpoints())
-                .enableSsl(tls)
-                .setRequestTimeout(Duration.ofSeconds(20))
-                .build();
+        return OfficialOrders.configuration(group.endpoints()).enableSsl(tls).build();
     }
 }

@@ -15,7 +15,7 @@ class SystemTimeSchedulerTest {
         CompletableFuture<Void> next = new CompletableFuture<>();
         Thread.UncaughtExceptionHandler before = Thread.getDefaultUncaughtExceptionHandler();
         Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> heard.complete(failure));
-        try (SystemTimeScheduler timers = new SystemTimeScheduler("test-timers")) {
+        try (SystemTimeScheduler timers = new SystemTimeScheduler("test-timers", () -> 0)) {
             Error error = new NoSuchMethodError("as the test wants it");
             timers.schedule(0, () -> {
                 throw error;

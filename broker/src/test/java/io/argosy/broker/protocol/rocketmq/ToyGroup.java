@@ -17,12 +17,19 @@ import java.util.Map;
 final class ToyGroup {
 
     /** For clients that do not retry: on a busy machine, connecting to the leader can outlast the default hold. */
-    static final RelayLimits LONG_HOLD = new RelayLimits(
-            Duration.ofMinutes(1),
-            RelayLimits.DEFAULT.deadlineMargin(),
-            RelayLimits.DEFAULT.heldBytesMax(),
-            RelayLimits.DEFAULT.pauseMin(),
-            RelayLimits.DEFAULT.pauseMax());
+    static final RelayLimits LONG_HOLD =
+            limits(Duration.ofMinutes(1), RelayLimits.DEFAULT.deadlineMargin(), RelayLimits.DEFAULT.heldBytesMax());
+
+    /** Returns limits that keep the client port open however long a test takes to elect a leader. */
+    static RelayLimits limits(Duration holdMax, Duration deadlineMargin, long heldBytesMax) {
+        return new RelayLimits(
+                holdMax,
+                deadlineMargin,
+                heldBytesMax,
+                RelayLimits.DEFAULT.pauseMin(),
+                RelayLimits.DEFAULT.pauseMax(),
+                Duration.ofHours(1));
+    }
 
     final ToyStore store = new ToyStore();
     final List<ToyReplica> replicas = new ArrayList<>();

@@ -68,7 +68,7 @@ final class ToyReplica {
     final ClientRegistry clients = new ClientRegistry(
             0, System::nanoTime, new LeaderMemoryBudget(16 << 20).of(LeaderMemoryBudget.Use.SUBSCRIPTIONS));
     final ClientLimits clientLimits = ClientLimits.of(64 << 20, 16 << 20, 1000);
-    final ClientAuthorizer rights = new ClientAuthorizer(SECRET, InstantSource.system());
+    final ClientAuthorizer rights = new ClientAuthorizer(SECRET, InstantSource.system(), () -> 0);
     final BrokerClientServer plane;
     private final ToyStore store;
     final FreezableTimers timers;
@@ -125,7 +125,7 @@ final class ToyReplica {
                 new UserQuotaRegistry((user, quota) -> new QuotaMeter.Counts(() -> {}, () -> {}), () -> 0),
                 new ClientSettingsNegotiator(ClientSettingsPolicy.DEFAULT),
                 peer -> Optional.ofNullable(others.get(peer)),
-                new PeerProver(SECRET, "toy/" + id, random, Duration.ofSeconds(2)),
+                new PeerProver(SECRET, "toy/" + id, random, Duration.ofSeconds(60)),
                 limits,
                 clientLimits,
                 timers,

@@ -87,7 +87,7 @@ class TransactionCheckPollerTest {
     @ValueSource(ints = {1, 2})
     @Execution(ExecutionMode.CONCURRENT)
     void producerGetsAllStatusChecksOnAnyReplica(int replica) throws Exception {
-        ToyGroup group = new ToyGroup(RelayLimits.DEFAULT);
+        ToyGroup group = new ToyGroup(ToyGroup.LONG_HOLD);
         ToyClient client = new ToyClient(group.replica(replica).plane.port(), "producer");
         try {
             Source source = new Source();
@@ -107,7 +107,7 @@ class TransactionCheckPollerTest {
     @Test
     @Execution(ExecutionMode.CONCURRENT)
     void aProducerIsAskedForAsLongAsItsStreamIsOpen() throws Exception {
-        ToyGroup group = new ToyGroup(RelayLimits.DEFAULT);
+        ToyGroup group = new ToyGroup(ToyGroup.LONG_HOLD);
         ToyReplica follower = group.replica(2);
         ToyClient client = new ToyClient(follower.plane.port(), "producer");
         try {

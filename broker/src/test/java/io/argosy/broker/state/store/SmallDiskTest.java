@@ -44,7 +44,7 @@ class SmallDiskTest {
     @Test
     void aFullDiskStopsWritesOnlyAndTheyGoOnByThemselves(@TempDir Path folder, @TempDir Path elsewhere)
             throws Exception {
-        assumeTrue(mayMount(folder), "this system lets no test mount a file system");
+        assumeTrue(mayMount(folder), "needs Linux with user namespaces, to mount a tmpfs");
 
         Process process = unshared(
                 MOUNT + " && shift && exec \"$@\"",

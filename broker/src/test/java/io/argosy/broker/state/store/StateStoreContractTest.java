@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.broker.state.store.StateStore.Batch;
 import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.wire.testing.Background;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -106,7 +107,7 @@ class StateStoreContractTest {
         void aFlushWhileOthersWriteKeepsAStateWithItsOwnIndex() {
             long index = 0;
             for (int round = 0; round < 10; round++) {
-                CompletableFuture<Void> flushing = CompletableFuture.runAsync(() -> store.flush());
+                CompletableFuture<Void> flushing = CompletableFuture.runAsync(() -> store.flush(), Background.THREADS);
                 while (!flushing.isDone()) {
                     index++;
                     try (Batch batch = store.newBatch()) {

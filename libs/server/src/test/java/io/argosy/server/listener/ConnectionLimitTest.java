@@ -107,7 +107,7 @@ final class ConnectionLimitTest {
 
     @Test
     void memoryIsALimitToo() {
-        ConnectionLimit small = new ConnectionLimit(3, FileDescriptorCounter.ofProcess(), System::nanoTime);
+        ConnectionLimit small = new ConnectionLimit(3, FileDescriptorCounter.ofProcess(), () -> nowNanos);
 
         for (int i = 0; i < 3; i++) {
             assertThat(small.opened(new Client())).isTrue();

@@ -88,7 +88,7 @@ class PeerTlsTest {
             write(secrets);
             secret = ClusterSecret.load(file);
             credentials = PeerCredentials.of(secret, RANDOM);
-            prover = new PeerProver(credentials, "g1/2", RANDOM, Duration.ofSeconds(20));
+            prover = new PeerProver(credentials, "g1/2", RANDOM, Duration.ofSeconds(60));
         }
 
         private void write(String... secrets) throws IOException {

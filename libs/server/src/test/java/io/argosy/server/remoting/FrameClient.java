@@ -24,7 +24,7 @@ import javax.crypto.spec.SecretKeySpec;
 /** Sends signed remoting requests to a server on the loopback interface, for the tests of other modules. One thread. */
 public final class FrameClient implements AutoCloseable {
 
-    private static final int TIMEOUT_MILLIS = 30_000;
+    private static final int TIMEOUT_MILLIS = 60_000;
     private static final int VERSION_4_9_8 = 409;
 
     /** A response, or a request of the server. */

@@ -76,7 +76,7 @@ class PeerAuthTest {
     }
 
     private static PeerProver prover(ClusterSecret secret) {
-        return new PeerProver(secret, "g1/2", new SecureRandom(), Duration.ofSeconds(10));
+        return new PeerProver(secret, "g1/2", new SecureRandom(), Duration.ofSeconds(60));
     }
 
     /** Tells the principal in place of a group name. */

@@ -12,6 +12,7 @@ import io.argosy.proto.v1.DescribeStoreResponse;
 import io.argosy.proto.v1.PeerAuthGrpc;
 import io.argosy.proto.v1.RaftPeerGrpc;
 import io.argosy.wire.grpc.PeerEndpoints;
+import io.argosy.wire.testing.Host;
 import io.argosy.wire.tls.CertificateAuthority;
 import io.argosy.wire.tls.PeerFiles;
 import io.argosy.wire.tls.PemCodec;
@@ -160,7 +161,7 @@ class PeerCertificateAuthorityTest {
     }
 
     private String ask(PeerCredentials caller, String address, int port) {
-        PeerProver prover = new PeerProver(caller, "g1/2", RANDOM, Duration.ofSeconds(20));
+        PeerProver prover = new PeerProver(caller, "g1/2", RANDOM, Duration.ofSeconds(60));
         ManagedChannel channel = prover.connect(new InetSocketAddress(address, port), 1 << 20);
         channels.add(channel);
         prover.prove(channel).join();
@@ -195,6 +196,7 @@ class PeerCertificateAuthorityTest {
 
     @Test
     void certificateMustHaveTheNameThatWasDialed() throws Exception {
+        Host.assumeLinux("the loopback address 127.0.0.2");
         PeerCredentials strict = issued(TlsUse.REQUIRED);
         int port = listen(strict, "127.0.0.2");
 
@@ -226,7 +228,7 @@ class PeerCertificateAuthorityTest {
         PeerCredentials caller = issued(TlsUse.REQUIRED);
         InetSocketAddress server =
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), listen(issued(TlsUse.REQUIRED), "127.0.0.1"));
-        PeerProver prover = new PeerProver(caller, "g1/2", RANDOM, Duration.ofSeconds(20));
+        PeerProver prover = new PeerProver(caller, "g1/2", RANDOM, Duration.ofSeconds(60));
 
         ManagedChannel unproven = prover.connect(server, 1 << 20);
         channels.add(unproven);

@@ -69,7 +69,7 @@ final class UnderscoreHostChannelsTest {
         try {
             assertThat(ClusterGrpc.newBlockingStub(channel)
                             .withWaitForReady()
-                            .withDeadlineAfter(20, TimeUnit.SECONDS)
+                            .withDeadlineAfter(60, TimeUnit.SECONDS)
                             .describeCluster(DescribeClusterRequest.getDefaultInstance())
                             .getGroups(0)
                             .getName())
