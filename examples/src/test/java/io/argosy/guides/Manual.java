@@ -30,12 +30,12 @@ final class Manual {
     static List<String> userPages() throws IOException {
         List<String> pages = new ArrayList<>(List.of("README.md", "README_zh.md"));
         pages.addAll(pagesIn("docs"));
-        pages.removeAll(pagesIn("docs/adr", "docs/internals/adr", "docs/reference/cli"));
+        pages.removeAll(pagesIn("docs/adr", "docs/reference/cli"));
         return pages;
     }
 
     static List<String> chinesePages() throws IOException {
-        List<String> pages = new ArrayList<>(List.of("README_zh.md"));
+        List<String> pages = new ArrayList<>(List.of("README_zh.md", "docs/zh/faq.md"));
         pages.addAll(pagesIn("docs/zh/get-started", "docs/zh/concepts", "docs/zh/guides", "docs/zh/operate"));
         return pages;
     }
