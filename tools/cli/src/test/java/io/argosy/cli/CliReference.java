@@ -3,11 +3,12 @@ package io.argosy.cli;
 import io.argosy.cli.CommandHelp.Section;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
@@ -17,6 +18,8 @@ import picocli.CommandLine.Model.OptionSpec;
 
 /** Renders the pages of docs/reference/cli from the help texts of the commands. */
 final class CliReference {
+
+    private static final int MIN_SHARED_OPTIONS = 10;
 
     private static final String GENERATED =
             "<!-- Generated from the help texts by CliReferenceTest. Do not edit: see README.md#update-this-reference. -->";
@@ -98,13 +101,49 @@ final class CliReference {
     }
 
     private static String page(CommandSpec command) {
-        List<String> blocks = new ArrayList<>(blocks("#", command));
-        subcommands(command).forEach(subcommand -> blocks.addAll(blocks("##", subcommand)));
+        List<OptionSpec> shared = sharedOptions(command);
+        List<String> blocks = new ArrayList<>(blocks("#", command, List.of()));
+        subcommands(command).forEach(subcommand -> blocks.addAll(blocks("##", subcommand, shared)));
+        if (!shared.isEmpty()) {
+            blocks.add("## Shared options\n\n" + table("Option", shared));
+        }
         blocks.add("See also: [all commands](README.md#commands), [exit codes](README.md#exit-codes).\n");
         return String.join("\n", blocks);
     }
 
-    private static List<String> blocks(String level, CommandSpec command) {
+    /** Returns the options that most subcommands have, if there are enough of them for a table of their own. */
+    private static List<OptionSpec> sharedOptions(CommandSpec parent) {
+        List<CommandSpec> commands = subcommands(parent);
+        List<String> global = rows(GlobalOptionReorderer.all());
+        Map<String, List<OptionSpec>> byRow = commands.stream()
+                .flatMap(command -> options(command).stream())
+                .filter(option -> !global.contains(row(option)))
+                .collect(Collectors.groupingBy(CliReference::row, LinkedHashMap::new, Collectors.toList()));
+        List<OptionSpec> shared = byRow.values().stream()
+                .filter(uses -> uses.size() > Math.max(1, commands.size() / 2))
+                .map(uses -> uses.get(0))
+                .toList();
+        return shared.size() < MIN_SHARED_OPTIONS ? List.of() : shared;
+    }
+
+    private static List<OptionSpec> options(CommandSpec command) {
+        return Arrays.stream(Section.values())
+                .flatMap(section -> CommandHelp.options(command, section).stream())
+                .filter(option -> !option.usageHelp() && !option.versionHelp())
+                .toList();
+    }
+
+    /** Removes the subset only if the options contain all of it, and returns whether anything was removed. */
+    private static boolean removeSubset(List<OptionSpec> options, Collection<OptionSpec> subset) {
+        List<String> rows = rows(subset);
+        return rows(options).containsAll(rows) && options.removeIf(option -> rows.contains(row(option)));
+    }
+
+    private static List<String> rows(Collection<OptionSpec> options) {
+        return options.stream().map(CliReference::row).toList();
+    }
+
+    private static List<String> blocks(String level, CommandSpec command, List<OptionSpec> shared) {
         List<String> blocks = new ArrayList<>();
         blocks.add(level + " " + command.qualifiedName() + "\n");
         blocks.add(String.join("\n\n", description(command)) + "\n");
@@ -114,18 +153,13 @@ final class CliReference {
         }
         blocks.add("Usage: `" + CommandHelp.synopsis(command) + "`\n");
         blocks.add(table("Argument", CommandHelp.arguments(command)));
-        Set<String> global =
-                GlobalOptionReorderer.all().stream().map(CliReference::row).collect(Collectors.toSet());
-        List<OptionSpec> options = Arrays.stream(Section.values())
-                .flatMap(section -> CommandHelp.options(command, section).stream())
-                .filter(option -> !option.usageHelp() && !option.versionHelp())
-                .toList();
-        boolean hasAllGlobal = options.stream().map(CliReference::row).toList().containsAll(global);
-        blocks.add(table(
-                "Option",
-                options.stream()
-                        .filter(option -> !hasAllGlobal || !global.contains(row(option)))
-                        .toList()));
+        List<OptionSpec> options = new ArrayList<>(options(command));
+        boolean hasAllGlobal = removeSubset(options, GlobalOptionReorderer.all());
+        boolean hasAllShared = removeSubset(options, shared);
+        blocks.add(table("Option", options));
+        if (hasAllShared) {
+            blocks.add("This command accepts the [shared options](#shared-options).\n");
+        }
         if (hasAllGlobal) {
             blocks.add("This command accepts the [common options](README.md#common-options).\n");
         }
