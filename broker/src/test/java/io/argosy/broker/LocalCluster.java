@@ -318,13 +318,6 @@ final class LocalCluster implements AutoCloseable {
                 .id();
     }
 
-    Optional<Integer> leader() {
-        return brokers.entrySet().stream()
-                .filter(e -> e.getValue().node().status().leading())
-                .map(Map.Entry::getKey)
-                .findFirst();
-    }
-
     @Override
     public void close() {
         adminChannels.forEach(ManagedChannel::shutdownNow);
