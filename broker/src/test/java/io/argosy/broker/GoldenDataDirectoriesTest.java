@@ -371,9 +371,7 @@ final class GoldenDataDirectoriesTest {
     }
 
     private static ArgosyClient client(LocalCluster cluster) {
-        return ArgosyClient.builder()
-                .endpoints(cluster.endpoints())
-                .requestTimeout(OfficialOrders.REQUEST_TIMEOUT)
+        return cluster.clientBuilder()
                 .accessKey(GoldenFeatures.USER, GoldenFeatures.SECRET)
                 .tlsToAnybody()
                 .build();

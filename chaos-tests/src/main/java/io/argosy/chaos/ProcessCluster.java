@@ -1,6 +1,11 @@
 package io.argosy.chaos;
 
+import io.argosy.cli.ArgosyMain;
+import io.argosy.cli.connection.ResolvedSubcommand;
+import io.argosy.client.ArgosyClient;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -20,12 +25,15 @@ import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import picocli.CommandLine;
 
 /**
  * Controls a cluster of real processes on loopback through {@code scripts/cluster.sh}, as a user would. Each method
  * waits for the script to finish, and throws with the script's output if it fails.
  */
 public class ProcessCluster implements AutoCloseable {
+
+    static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
 
     private static final long SCRIPT_SECONDS_MAX = 120;
 
@@ -235,9 +243,17 @@ public class ProcessCluster implements AutoCloseable {
         }
     }
 
-    /** Runs {@code scripts/argosy} with the given arguments and returns its output. */
+    /** Returns a builder for a client whose requests must succeed, however busy the machine is. */
+    public static ArgosyClient.Builder client(String endpoints) {
+        return ArgosyClient.builder().endpoints(endpoints).requestTimeout(REQUEST_TIMEOUT);
+    }
+
+    /** Runs a CLI command that must succeed, with a long timeout unless it has its own, and returns its output. */
     public String argosy(String... arguments) {
-        return requireSuccess("argosy", arguments, argosyResult(arguments));
+        ResolvedSubcommand called = ResolvedSubcommand.of(ArgosyMain.commandLineFor(arguments), List.of(arguments));
+        boolean needsTimeout = called.talksToCluster() && Arrays.stream(arguments).noneMatch(each -> each.startsWith("--timeout"));
+        String[] words = needsTimeout ? called.with(List.of("--timeout=" + REQUEST_TIMEOUT.toSeconds() + "s")) : arguments;
+        return requireSuccess("argosy", arguments, argosyResult(words));
     }
 
     private static String requireSuccess(String program, String[] arguments, ScriptResult result) {
@@ -248,15 +264,16 @@ public class ProcessCluster implements AutoCloseable {
         return result.output;
     }
 
-    /** Like {@link #argosy}, but does not throw on a nonzero exit code. */
+    /** Runs a CLI command in this process, because a new JVM for each command costs seconds. */
     public ScriptResult argosyResult(String... arguments) {
-        List<String> command = new ArrayList<>();
-        command.add(scripts().resolve("argosy").toString());
-        command.addAll(Arrays.asList(arguments));
-        Map<String, String> access = new HashMap<>(environment);
-        access.put("ARGOSY_ENDPOINTS", endpoints());
-        access.put("ARGOSY_SECRET_FILE", folder.resolve("cluster.secret").toString());
-        return execute(command, access, SCRIPT_SECONDS_MAX);
+        CommandLine line = ArgosyMain.commandLineFor(arguments);
+        ResolvedSubcommand called = ResolvedSubcommand.of(line, List.of(arguments));
+        List<String> where =
+                List.of("--endpoints=" + endpoints(), "--secret-file=" + folder.resolve("cluster.secret"));
+        StringWriter output = new StringWriter();
+        PrintWriter both = new PrintWriter(output, true);
+        int exitCode = line.setOut(both).setErr(both).execute(called.talksToCluster() ? called.with(where) : arguments);
+        return new ScriptResult(exitCode, output.toString());
     }
 
     /** Returns the contents of a replica's current server log file. */
@@ -291,10 +308,10 @@ public class ProcessCluster implements AutoCloseable {
             command.addAll(List.of("--base-port", Integer.toString(basePort)));
         }
         boolean copies = arguments[0].equals("add") || arguments[0].equals("replace");
-        return execute(command, environment, copies ? CATCH_UP_SECONDS_MAX : SCRIPT_SECONDS_MAX);
+        return execute(command, copies ? CATCH_UP_SECONDS_MAX : SCRIPT_SECONDS_MAX);
     }
 
-    private ScriptResult execute(List<String> command, Map<String, String> settings, long secondsMax) {
+    private ScriptResult execute(List<String> command, long secondsMax) {
         try {
             // Capture the script's output in a file, because servers that the script starts could keep a pipe open
             // after the script exits. The file is in the cluster directory so that it is cleaned up even if this
@@ -305,7 +322,7 @@ public class ProcessCluster implements AutoCloseable {
                 var builder =
                         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
                 builder.environment().put("ARGOSY_PROFILE", "none");
-                builder.environment().putAll(settings);
+                builder.environment().putAll(environment);
                 Process process = builder.start();
                 process.getOutputStream().close();
                 if (!process.waitFor(secondsMax, TimeUnit.SECONDS)) {

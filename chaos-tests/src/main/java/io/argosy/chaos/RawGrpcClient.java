@@ -28,7 +28,6 @@ public final class RawGrpcClient implements AutoCloseable {
 
     private static final Metadata.Key<String> CLIENT_ID = Metadata.Key.of("x-mq-client-id", ASCII_STRING_MARSHALLER);
     private static final Metadata.Key<String> LANGUAGE = Metadata.Key.of("x-mq-language", ASCII_STRING_MARSHALLER);
-    private static final int SECONDS_MAX = 10;
 
     private final ManagedChannel channel;
     private final String clientId;
@@ -48,7 +47,7 @@ public final class RawGrpcClient implements AutoCloseable {
     }
 
     MessagingServiceBlockingStub anonymousStub() {
-        return MessagingServiceGrpc.newBlockingStub(channel).withDeadlineAfter(SECONDS_MAX, TimeUnit.SECONDS);
+        return MessagingServiceGrpc.newBlockingStub(channel).withDeadlineAfter(ProcessCluster.REQUEST_TIMEOUT);
     }
 
     static Resource resource(String name) {

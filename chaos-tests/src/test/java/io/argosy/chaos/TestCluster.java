@@ -42,7 +42,6 @@ final class TestCluster extends ProcessCluster {
     /** The default of both Java clients, which a busy machine can exceed. */
     static final Duration DEFAULT_REQUEST_TIMEOUT = Duration.ofSeconds(3);
 
-    static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
 
     /** For processes that run for seconds. The optimizing compiler and bytecode verification would only slow them down. */
 static final List<String> JVM_FLAGS = List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote");
@@ -178,28 +177,6 @@ awaitReady(); }
                 "g1", replica, ready(replica), leads(replica), level.find() ? Integer.parseInt(level.group(1)) : 0);
     }
 
-    /**
-     * In this process: one of its own costs seconds for each command. The scripts and {@code PackageIT} start such
-     * ones.
-     */
-    @Override
-    public ScriptResult argosyResult(String... arguments) {
-        CommandLine line = ArgosyMain.commandLineFor(arguments);
-        ResolvedSubcommand called = ResolvedSubcommand.of(line, List.of(arguments));
-        List<String> where =
-                List.of("--endpoints=" + endpoints(), "--secret-file=" + folder().resolve("cluster.secret"));
-        StringWriter output = new StringWriter();
-        PrintWriter both = new PrintWriter(output, true);
-        int exitCode = line.setOut(both).setErr(both).execute(called.talksToCluster() ? called.with(where) : arguments);
-        return new ScriptResult(exitCode, output.toString());
-    }
-
-    /** Gives a command that must succeed a long timeout, unless it has its own. */
-@Override public String argosy(String... arguments) {
-ResolvedSubcommand called = ResolvedSubcommand.of(ArgosyMain.commandLineFor(arguments), List.of(arguments));
-boolean needsTimeout = called.talksToCluster() && Stream.of(arguments).noneMatch(each -> each.startsWith("--timeout"));
-return super.argosy(needsTimeout ? called.with(List.of("--timeout=" + REQUEST_TIMEOUT.toSeconds() + "s")) : arguments); }
-
 /** On a busy machine an election may be under way at any time. */
     int awaitLeader() {
         return await().atMost(PATIENCE)
@@ -233,10 +210,6 @@ return super.argosy(needsTimeout ? called.with(List.of("--timeout=" + REQUEST_TI
         }
     }
 
-    /** Returns a builder of the Argosy Java client whose requests do not time out on a busy machine. */
-    static ArgosyClient.Builder client(String endpoints) {
-        return ArgosyClient.builder().endpoints(endpoints).requestTimeout(REQUEST_TIMEOUT);
-    }
 
     /** Returns a factory of RocketMQ gRPC clients whose requests do not time out on a busy machine. */
     static RocketMqClientFactory officialClient(String endpoints, boolean tls) {

@@ -118,7 +118,7 @@ public final class GroupsRun implements Callable<Integer> {
                     rate);
             first.start();
             second.script("start", "--nodes", "1", "--group", NAMES.get(1), "--beside", folder.toString());
-            first.argosy(withTimeout("topic", "create", MixedClientWorkload.TOPIC, "--queues", "8", "--groups", "2"));
+            first.argosy("topic", "create", MixedClientWorkload.TOPIC, "--queues", "8", "--groups", "2");
             return report(run(List.of(first, second), folder), folder) ? 0 : 1;
         }
     }
@@ -208,12 +208,12 @@ public final class GroupsRun implements Callable<Integer> {
             MixedClientWorkload load,
             BrokerGroupHistoryChecker checker)
             throws IOException {
-        tools.argosy(withTimeout("topic", "create", BACKLOG, "--queues", "8", "--broker-group", name));
+        tools.argosy("topic", "create", BACKLOG, "--queues", "8", "--broker-group", name);
         List<Transaction> open = fill(client, checker);
-        print(tools.argosy(withTimeout("broker-group", "drain", name)).strip());
+        print(tools.argosy("broker-group", "drain", name).strip());
         long drainedMillis = System.currentTimeMillis();
         checker.drained(name, drainedMillis);
-        print(tools.argosy(withTimeout("broker-group", "list")).strip());
+        print(tools.argosy("broker-group", "list").strip());
         expect(REFUSED, "the first remove", tools.argosyResult(withTimeout("broker-group", "remove", name, "--yes")));
 
         load.restartNode(own.home());

@@ -19,7 +19,7 @@ final class BacklogPreloader {
     private BacklogPreloader() {}
 
     static ArgosyClient client(ProcessCluster cluster) {
-        return ArgosyClient.builder().endpoints(cluster.endpoints()).build();
+        return ProcessCluster.client(cluster.endpoints()).build();
     }
 
     static byte[] smallBody() {

@@ -113,8 +113,8 @@ public final class RestoreRun implements Callable<Integer> {
     private void start(ProcessCluster cluster, Path folder) {
         cluster.argosy("backup", "keygen", folder.resolve("backup.key").toString());
         cluster.start();
-        cluster.argosy("topic", "create", RecordingWorkload.TOPIC, "--queues", "4", "--timeout", "1m");
-        cluster.argosy("backup", "enable", "--timeout", "1m");
+        cluster.argosy("topic", "create", RecordingWorkload.TOPIC, "--queues", "4");
+        cluster.argosy("backup", "enable");
         PollingWaiter.await("the backup is restorable", () -> backup(cluster).getState() == BackupInfo.State.ARCHIVING);
         print("the backup is running");
     }
@@ -163,7 +163,7 @@ public final class RestoreRun implements Callable<Integer> {
         } finally {
             started.exceptionally(Throwable::toString).thenAccept(this::print).join();
         }
-        cluster.argosy("topic", "describe", RecordingWorkload.TOPIC, "--timeout", "1m");
+        cluster.argosy("topic", "describe", RecordingWorkload.TOPIC);
     }
 
     private void check(Collection<RecordedMessage> history, long timeMillis, RestoredState restored) {

@@ -42,7 +42,7 @@ final class RestoredStateReader {
     static RestoredState read(ProcessCluster cluster, int leader) throws ClientException, IOException {
         List<Long> waiting = waiting(cluster, leader);
         try (ArgosyClient client =
-                ArgosyClient.builder().endpoints(cluster.endpoints()).build()) {
+                ProcessCluster.client(cluster.endpoints()).build()) {
             return new RestoredState(queued(client), waiting, consumeRest(cluster, leader));
         }
     }

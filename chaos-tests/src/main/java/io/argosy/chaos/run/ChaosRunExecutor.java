@@ -138,7 +138,7 @@ final class ChaosRunExecutor {
         }
         Optional<String> brokenOff = Optional.empty();
         try (ArgosyClient client =
-                        ArgosyClient.builder().endpoints(cluster.endpoints()).build();
+                        ProcessCluster.client(cluster.endpoints()).build();
                 LeaderElectionMonitor elections = new LeaderElectionMonitor(cluster, members, observer.history());
                 FinalQueueReader reading = new FinalQueueReader(client, observer.history(), scenario.trims())) {
             try (var clients = new ChaosClientProcesses(cluster.folder().toAbsolutePath(), work, observer)) {

@@ -1,5 +1,6 @@
 package io.argosy.chaos.run;
 
+import io.argosy.chaos.ProcessCluster;
 import io.argosy.chaos.history.ChaosConsumerGroup;
 import io.argosy.chaos.history.ChaosHistoryChecker;
 import io.argosy.chaos.history.ChaosTopic;
@@ -84,7 +85,7 @@ final class FinalQueueReader implements AutoCloseable {
     Map<QueueRef, QueueDigest> served(String endpoints) {
         Map<QueueRef, QueueDigest> served = new HashMap<>();
         // Use a new client, because an existing one would keep reading from the previous leader for a few seconds.
-        try (ArgosyClient fresh = ArgosyClient.builder().endpoints(endpoints).build();
+        try (ArgosyClient fresh = ProcessCluster.client(endpoints).build();
                 PullConsumer own = fresh.pullConsumer("chaos-checker").build()) {
             positions.forEach((queue, end) -> {
                 long begin = own.beginningOffset(queue);
