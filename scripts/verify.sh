@@ -98,7 +98,7 @@ progress() {
   while IFS= read -r line; do
     case $line in
       '[INFO] Building Argosy :: '*) read -r _ _ _ _ module _ <<<"$line" ;;
-      *'Tests run: '*' -- in '*) ;;
+      *'Tests run: '*' -- in '* | *'Tests run: 0,'*) ;;
       '['*'] Tests run: '* | *'<<< FAILURE!' | *'<<< ERROR!') printf '    %-12s %s\n' "$module" "${line#* }" ;;
     esac
   done

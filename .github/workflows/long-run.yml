@@ -73,6 +73,8 @@ jobs:
             command: taskset -c 0 scripts/verify.sh --strict --no-setup
           - name: many-jvms
             command: scripts/verify.sh --strict --no-setup -Dargosy.forks=16
+          - name: slow-followers
+            command: scripts/verify.sh --strict --no-setup "-Dargosy.delaySeed=$GITHUB_RUN_NUMBER"
           - name: locale-and-order
             command: LC_ALL=de_DE.UTF-8 TZ=Asia/Kolkata scripts/verify.sh --strict --no-setup -Dsurefire.runOrder=random
     steps:
