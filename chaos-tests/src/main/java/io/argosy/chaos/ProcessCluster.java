@@ -251,8 +251,10 @@ public class ProcessCluster implements AutoCloseable {
     /** Runs a CLI command that must succeed, with a long timeout unless it has its own, and returns its output. */
     public String argosy(String... arguments) {
         ResolvedSubcommand called = ResolvedSubcommand.of(ArgosyMain.commandLineFor(arguments), List.of(arguments));
-        boolean needsTimeout = called.talksToCluster() && Arrays.stream(arguments).noneMatch(each -> each.startsWith("--timeout"));
-        String[] words = needsTimeout ? called.with(List.of("--timeout=" + REQUEST_TIMEOUT.toSeconds() + "s")) : arguments;
+        boolean needsTimeout =
+                called.talksToCluster() && Arrays.stream(arguments).noneMatch(each -> each.startsWith("--timeout"));
+        String[] words =
+                needsTimeout ? called.with(List.of("--timeout=" + REQUEST_TIMEOUT.toSeconds() + "s")) : arguments;
         return requireSuccess("argosy", arguments, argosyResult(words));
     }
 
@@ -268,8 +270,7 @@ public class ProcessCluster implements AutoCloseable {
     public ScriptResult argosyResult(String... arguments) {
         CommandLine line = ArgosyMain.commandLineFor(arguments);
         ResolvedSubcommand called = ResolvedSubcommand.of(line, List.of(arguments));
-        List<String> where =
-                List.of("--endpoints=" + endpoints(), "--secret-file=" + folder.resolve("cluster.secret"));
+        List<String> where = List.of("--endpoints=" + endpoints(), "--secret-file=" + folder.resolve("cluster.secret"));
         StringWriter output = new StringWriter();
         PrintWriter both = new PrintWriter(output, true);
         int exitCode = line.setOut(both).setErr(both).execute(called.talksToCluster() ? called.with(where) : arguments);

@@ -21,7 +21,6 @@ import io.grpc.stub.MetadataUtils;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /** Calls the RocketMQ gRPC service directly, without a client library, so that tests can send invalid requests. */
 public final class RawGrpcClient implements AutoCloseable {

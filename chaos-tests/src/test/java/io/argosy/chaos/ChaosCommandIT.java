@@ -1,10 +1,10 @@
 package io.argosy.chaos;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.embedded.PortBlockReservation;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -14,32 +14,48 @@ import org.junit.jupiter.api.Test;
 /** Runs {@code argosy chaos run} as a user does, with one fault and relaxed timing. A failed run keeps its directory. */
 class ChaosCommandIT {
 
-@Test
-void aLeaderKillViolatesNoGuarantee() throws Exception {
-Path work = Files.createDirectories(Path.of(TestCluster.required("argosy.work")));
-Path folder = work.resolve("chaos-command");
-Path output = work.resolve("chaos-command.log");
-RunDirectoryCleaner.delete(folder);
-try (PortBlockReservation claim = TestCluster.claimPorts()) {
-ProcessBuilder builder = new ProcessBuilder(Path.of(TestCluster.required("argosy.home"), "scripts", "argosy").toString(), "chaos", "run");
-builder.command().addAll(List.of("--scenario", "S1", "--minutes", "0", "--rate", "20"));
-builder.command().addAll(List.of("--dir", folder.toString(), "--base-port", Integer.toString(claim.ports().namesrv())));
-builder.environment().putAll(TestCluster.withTestDefaults(Map.of("CHAOS_FAULTS", "1", "JAVA_OPTS", String.join(" ", TestCluster.JVM_FLAGS))));
-Process run = builder.redirectErrorStream(true).redirectOutput(output.toFile()).start();
-try {
-assertThat(run.waitFor()).as("%s", Files.readString(output)).isZero();
-} finally {
-// After a timeout, this signal makes the command stop its cluster.
-run.destroy();
-run.onExit().join();
-} }
+    @Test
+    void aLeaderKillViolatesNoGuarantee() throws Exception {
+        Path work = Files.createDirectories(Path.of(TestCluster.required("argosy.work")));
+        Path folder = work.resolve("chaos-command");
+        Path output = work.resolve("chaos-command.log");
+        RunDirectoryCleaner.delete(folder);
+        try (PortBlockReservation claim = TestCluster.claimPorts()) {
+            ProcessBuilder builder = new ProcessBuilder(
+                    Path.of(TestCluster.required("argosy.home"), "scripts", "argosy")
+                            .toString(),
+                    "chaos",
+                    "run");
+            builder.command().addAll(List.of("--scenario", "S1", "--minutes", "0", "--rate", "20"));
+            builder.command()
+                    .addAll(List.of(
+                            "--dir",
+                            folder.toString(),
+                            "--base-port",
+                            Integer.toString(claim.ports().namesrv())));
+            builder.environment()
+                    .putAll(TestCluster.withTestDefaults(
+                            Map.of("CHAOS_FAULTS", "1", "JAVA_OPTS", String.join(" ", TestCluster.JVM_FLAGS))));
+            Process run = builder.redirectErrorStream(true)
+                    .redirectOutput(output.toFile())
+                    .start();
+            try {
+                assertThat(run.waitFor()).as("%s", Files.readString(output)).isZero();
+            } finally {
+                // After a timeout, this signal makes the command stop its cluster.
+                run.destroy();
+                run.onExit().join();
+            }
+        }
 
-JsonNode result = new ObjectMapper().readTree(folder.resolve("result.json").toFile());
-assertThat(result.get("faults")).hasToString("{\"KILL\":1}");
-assertThat(result.at("/totals/stored").asLong()).isPositive();
-assertThat(result.at("/totals/delivered").asLong()).isPositive();
-assertThat(result.get("anomalies")).isNotEmpty().allMatch(count -> count.asLong() == 0);
-assertThat(result.get("logs").asText()).startsWith(ReplicaLogComparer.EQUAL);
-assertThat(folder.resolve("report.html")).isNotEmptyFile();
-RunDirectoryCleaner.delete(folder);
-} }
+        JsonNode result =
+                new ObjectMapper().readTree(folder.resolve("result.json").toFile());
+        assertThat(result.get("faults")).hasToString("{\"KILL\":1}");
+        assertThat(result.at("/totals/stored").asLong()).isPositive();
+        assertThat(result.at("/totals/delivered").asLong()).isPositive();
+        assertThat(result.get("anomalies")).isNotEmpty().allMatch(count -> count.asLong() == 0);
+        assertThat(result.get("logs").asText()).startsWith(ReplicaLogComparer.EQUAL);
+        assertThat(folder.resolve("report.html")).isNotEmptyFile();
+        RunDirectoryCleaner.delete(folder);
+    }
+}

@@ -93,7 +93,8 @@ final class ClassicClient implements AutoCloseable {
      */
     static String mqadmin(String servers, String accessKey, String secretKey, String... arguments) {
         Path home = Path.of(TestCluster.required("argosy.work")).resolve("mqadmin");
-        List<String> command = javaCommand("-Drocketmq.home.dir=" + home,
+        List<String> command = javaCommand(
+                "-Drocketmq.home.dir=" + home,
                 "-Duser.home=" + home,
                 "-cp",
                 libraries("4.9.8") + "/*",
@@ -112,14 +113,15 @@ final class ClassicClient implements AutoCloseable {
     }
 
     private static List<String> javaCommand(String... arguments) {
-List<String> command = new ArrayList<>();
-command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-command.addAll(TestCluster.JVM_FLAGS);
-command.add("-Dcom.rocketmq.remoting.client.connect.timeout=" + TestCluster.REQUEST_TIMEOUT.toMillis());
-command.addAll(List.of(arguments));
-return command; }
+        List<String> command = new ArrayList<>();
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(TestCluster.JVM_FLAGS);
+        command.add("-Dcom.rocketmq.remoting.client.connect.timeout=" + TestCluster.REQUEST_TIMEOUT.toMillis());
+        command.addAll(List.of(arguments));
+        return command;
+    }
 
-/** What the program printed until its end. */
+    /** What the program printed until its end. */
     private static String run(List<String> command) {
         try {
             Process process =
@@ -258,10 +260,12 @@ return command; }
     }
 
     /** Returns the bodies of all messages that the consumer group has received in this process. */
-List<String> bodies(String group) { return lines("got", group).stream().map(line -> line.words().get(2)).toList(); }
+    List<String> bodies(String group) {
+        return lines("got", group).stream().map(line -> line.words().get(2)).toList();
+    }
 
-/**
- * Sends a command and returns its response. All other lines remain for {@link #await}, because a consumer can print
+    /**
+     * Sends a command and returns its response. All other lines remain for {@link #await}, because a consumer can print
      * a message before the producer prints the response to the send.
      */
     synchronized List<String> ask(String answer, String... words) {

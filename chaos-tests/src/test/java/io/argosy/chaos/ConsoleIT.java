@@ -100,7 +100,7 @@ class ConsoleIT {
                         "ARGOSY_SECRET_FILE",
                         cluster.folder().resolve("cluster.secret").toString()));
         builder.environment().put("JAVA_OPTS", String.join(" ", TestCluster.JVM_FLAGS));
-console = builder.start();
+        console = builder.start();
         BufferedReader said =
                 new BufferedReader(new InputStreamReader(console.getInputStream(), StandardCharsets.UTF_8));
         address = Optional.ofNullable(said.readLine())
@@ -179,17 +179,19 @@ console = builder.start();
     }
 
     @Test
-void theOverviewAndATopicAreShownWithoutAScriptError() throws Exception {
-assertThat(show("")).isNotBlank().doesNotContain("undefined", "NaN", "[object");
-show("topics");
-browser.await("document.querySelector('main').textContent.includes('" + LONG + "')");
-show("topics/-looks");
-browser.await("document.querySelector('main').textContent.includes('-reads')");
+    void theOverviewAndATopicAreShownWithoutAScriptError() throws Exception {
+        assertThat(show("")).isNotBlank().doesNotContain("undefined", "NaN", "[object");
+        show("topics");
+        browser.await("document.querySelector('main').textContent.includes('" + LONG + "')");
+        show("topics/-looks");
+        browser.await("document.querySelector('main').textContent.includes('-reads')");
 
-assertThat(browser.errors()).isEmpty();
-}
+        assertThat(browser.errors()).isEmpty();
+    }
 
-@Test @LongRun void everyPageShowsWhatThereIsAndTakesTextForText() throws Exception {
+    @Test
+    @LongRun
+    void everyPageShowsWhatThereIsAndTakesTextForText() throws Exception {
         for (String page : pages()) {
             String text = show(page);
 
@@ -224,7 +226,8 @@ assertThat(browser.errors()).isEmpty();
         assertThat(browser.errors()).isEmpty();
     }
 
-    @Test @LongRun
+    @Test
+    @LongRun
     void timesAreShownAndTypedInTheZoneOfTheReader() throws Exception {
         browser.await("import('./session.js').then(session => session.call('messages?topic=-looks'))"
                 + ".then(answer => !!(window.stored = answer.messages?.[0]?.storedAt))");
@@ -265,7 +268,8 @@ assertThat(browser.errors()).isEmpty();
         }
     }
 
-    @Test @LongRun
+    @Test
+    @LongRun
     void theSearchSaysWhatIsKnownAndNoMore() throws Exception {
         String found = showWith("messages?key=k", """
                 user: 'clerk', topic: '', whole: true, messages: [{ outcomes: [] }, { waits: true, parked: true },
@@ -282,7 +286,8 @@ assertThat(browser.errors()).isEmpty();
                 .doesNotContain("not read yet");
     }
 
-    @Test @LongRun
+    @Test
+    @LongRun
     void theBackupPageShowsPeriodsGapsAndErrorsOrHowToEnableTheBackup() throws Exception {
         assertThat(show("backup")).contains("has no backup", "backup.url", "argosy backup enable --broker-group g1");
 
@@ -314,7 +319,8 @@ assertThat(browser.errors()).isEmpty();
         assertThat(badlyShown).isEmpty();
     }
 
-    @Test @LongRun
+    @Test
+    @LongRun
     void timesInTheTextsOfUsersStayAsTheyAre() throws Exception {
         String typed = "2026-01-31T12:00:00Z";
 
@@ -330,7 +336,8 @@ assertThat(browser.errors()).isEmpty();
         assertThat(List.of(life, trouble)).allSatisfy(text -> assertThat(text).contains(typed, "05:45:30"));
     }
 
-    @Test @LongRun
+    @Test
+    @LongRun
     void aChartIsAsWideAsTheTimeThatWasMeasured() throws Exception {
         String topics = showWith("topics", """
                 all: 2, from: 0, items: [1, 30].map(steps => ({ name: 't', retentionMillis: 1, brokerGroups: [],
@@ -345,7 +352,8 @@ assertThat(browser.errors()).isEmpty();
                 .isEqualTo("1,30");
     }
 
-    @Test @LongRun
+    @Test
+    @LongRun
     void jsonBodiesAreIndentedWithoutChangingAnyToken() throws Exception {
         showWith("messages/1", """
                 life: { messageId: '1', keys: [], properties: {}, outcomes: [], events: [], whole: true, bornAt: '2026-02-01T00:00:00Z',
@@ -373,7 +381,8 @@ assertThat(browser.errors()).isEmpty();
                 """)).as("shown as they are").isEqualTo("true");
     }
 
-    @Test @LongRun
+    @Test
+    @LongRun
     void aTimeRangeLimitsTheMessages() throws Exception {
         show("messages?topic=-looks");
 
@@ -386,7 +395,8 @@ assertThat(browser.errors()).isEmpty();
         assertThat(show("messages?topic=-looks&from=1h&until=2999-01-01")).contains("first");
     }
 
-    @Test @LongRun
+    @Test
+    @LongRun
     void aLiveTailShowsANewMessageWithoutAReload() throws Exception {
         show("messages?topic=" + LONG);
         browser.evaluate("document.querySelector('main .acts a').click()");
@@ -406,7 +416,8 @@ assertThat(browser.errors()).isEmpty();
                 .containsAnyOf("\"exitCode\":0", "\"running\":true");
     }
 
-    @Test @LongRun
+    @Test
+    @LongRun
     void theLagChartFollowsTheMeasurementsAndTheRatesSayWhatTheyCount() throws Exception {
         String text = showWith("groups/g", """
                 group: { clients: ['c'], attempts: 3 }, members: { c: 7.6 }, reasons: [], stepMillis: 6e4,
@@ -424,7 +435,8 @@ assertThat(browser.errors()).isEmpty();
                 .isEqualTo("true,true,true");
     }
 
-    @Test @LongRun
+    @Test
+    @LongRun
     void oneDeadLetterMessageIsRedrivenToItsOwnConsumerGroup() throws Exception {
         runInConsole("'topic', 'create', '--queues', '1', 'redriven-once'");
         runInConsole("'produce', '-m', 'stays', 'redriven-once'");
@@ -448,7 +460,8 @@ assertThat(browser.errors()).isEmpty();
                 .isEqualTo("returns,returns,stays");
     }
 
-    @Test @LongRun
+    @Test
+    @LongRun
     void theMenuOfAPhoneHasTheMarkOfTheWorstTrouble() throws Exception {
         showWith("transactions", """
                 list: {}, marks: { dead: { count: 2, kind: 'late' }, cluster: { count: 1, kind: 'wrong' } }
@@ -458,7 +471,8 @@ assertThat(browser.errors()).isEmpty();
                 .isEqualTo("3");
     }
 
-    @Test @LongRun
+    @Test
+    @LongRun
     void aDeletedTopicComesBackWithAButton() throws Exception {
         await().atMost(PATIENCE)
                 .until(() -> cluster.argosyResult("raft", "features", "--raise").exitCode() == 0);
@@ -476,7 +490,8 @@ assertThat(browser.errors()).isEmpty();
         cluster.argosy("topic", "delete", "mistake", "--for-good", "--yes");
     }
 
-    @Test @LongRun
+    @Test
+    @LongRun
     void chinesePagesHaveNoEnglishSentences() throws Exception {
         browser.evaluate("import('./components.js').then(ui => ui.setPreference('lang', 'zh'))");
         try {
@@ -493,7 +508,8 @@ assertThat(browser.errors()).isEmpty();
         }
     }
 
-    @Test @LongRun
+    @Test
+    @LongRun
     void aTabKeepsTheTokenToItself() throws Exception {
         browser.open("about:blank");
         browser.open(address.replaceFirst("\\?.*", "#/topics"));
@@ -504,7 +520,8 @@ assertThat(browser.errors()).isEmpty();
                 .isEqualTo(address.replaceFirst(".*token=", ""));
     }
 
-    @Test @LongRun
+    @Test
+    @LongRun
     void withAccessControlAUserLogsInAndSeesWhatItMay() throws Exception {
         await().atMost(PATIENCE)
                 .until(() -> cluster.argosyResult("raft", "features", "--raise").exitCode() == 0);
@@ -608,7 +625,8 @@ assertThat(browser.errors()).isEmpty();
                 == 200;
     }
 
-    @Test @LongRun
+    @Test
+    @LongRun
     void pagesStayWhileTheLeaderIsKilledAndTellWhoLeadsNext() throws Exception {
         int killed = cluster.awaitLeader();
         show("cluster");
@@ -626,7 +644,8 @@ assertThat(browser.errors()).isEmpty();
         assertThat(browser.errors()).isEmpty();
     }
 
-    @Test @LongRun
+    @Test
+    @LongRun
     void aPersonSendsADeadLetterBackAndSeesTheCommand() throws Exception {
         String text = show("dead/-reads");
         assertThat(text).contains("moved by an operator");

@@ -1,6 +1,5 @@
 package io.argosy.chaos;
 
-import java.util.stream.IntStream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -17,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -28,11 +28,11 @@ class DiskFullIT {
     private static final String TOPIC = "disk-full";
     private static final int BODY_BYTES = 64 << 10;
 
-/** The unread messages of this topic may not be deleted, so the log cannot be trimmed beyond them. */
-private static final String BLOCKING = "blocks-the-trim";
+    /** The unread messages of this topic may not be deleted, so the log cannot be trimmed beyond them. */
+    private static final String BLOCKING = "blocks-the-trim";
 
-/** 4 MiB, which is too much to be saved in the reserve pool, a tenth of the log. */
-private static final int BLOCKING_MESSAGES = 64;
+    /** 4 MiB, which is too much to be saved in the reserve pool, a tenth of the log. */
+    private static final int BLOCKING_MESSAGES = 64;
 
     @AutoClose
     private static TestCluster cluster;
@@ -45,27 +45,32 @@ private static final int BLOCKING_MESSAGES = 64;
 
     @Test
     void fullLogRefusesMessagesWhileConsumersGoOnAndTakesThemAgainWhenThereIsRoom() {
-cluster.argosy("topic", "create", BLOCKING, "--queues", "1", "--when-full", "refuse");
-List<String> blocking = IntStream.range(0, BLOCKING_MESSAGES).mapToObj(i -> "B" + i).toList();
-List<String> acknowledged = new ArrayList<>();
-try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(cluster.awaitLeader()), "full-sender")) {
-// Only the messages that a consumer group has yet to read block the trim.
-assertThat(send(client, BLOCKING, "first").getCode()).isEqualTo(Code.OK);
-assertThat(consumeUpTo(BLOCKING, "first")).containsExactly("first");
-blocking.forEach(id -> assertThat(send(client, BLOCKING, id).getCode()).isEqualTo(Code.OK));
+        cluster.argosy("topic", "create", BLOCKING, "--queues", "1", "--when-full", "refuse");
+        List<String> blocking =
+                IntStream.range(0, BLOCKING_MESSAGES).mapToObj(i -> "B" + i).toList();
+        List<String> acknowledged = new ArrayList<>();
+        try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(cluster.awaitLeader()), "full-sender")) {
+            // Only the messages that a consumer group has yet to read block the trim.
+            assertThat(send(client, BLOCKING, "first").getCode()).isEqualTo(Code.OK);
+            assertThat(consumeUpTo(BLOCKING, "first")).containsExactly("first");
+            blocking.forEach(
+                    id -> assertThat(send(client, BLOCKING, id).getCode()).isEqualTo(Code.OK));
 
-Status refusal = sendUntilRefused(client, acknowledged);
+            Status refusal = sendUntilRefused(client, acknowledged);
 
-assertThat(refusal.getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
-// The broker rejects sends at 90% of the limit. If that check is late, Raft rejects them at the limit.
-assertThat(refusal.getMessage()).containsAnyOf("log full", "disk full");
-await().untilAsserted(() -> assertThat(send(client, TOPIC, "rejected").getMessage()).contains("log full", "raft.maxBytes", BLOCKING));
-assertThat(ids(client)).isEqualTo(acknowledged);
-assertThat(consumeUpTo(TOPIC, last(acknowledged))).isEqualTo(acknowledged);
+            assertThat(refusal.getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
+            // The broker rejects sends at 90% of the limit. If that check is late, Raft rejects them at the limit.
+            assertThat(refusal.getMessage()).containsAnyOf("log full", "disk full");
+            await().untilAsserted(
+                            () -> assertThat(send(client, TOPIC, "rejected").getMessage())
+                                    .contains("log full", "raft.maxBytes", BLOCKING));
+            assertThat(ids(client)).isEqualTo(acknowledged);
+            assertThat(consumeUpTo(TOPIC, last(acknowledged))).isEqualTo(acknowledged);
 
-assertThat(consumeUpTo(BLOCKING, last(blocking))).isEqualTo(blocking);
-await().until(() -> send(client, TOPIC, "after").getCode() == Code.OK);
-} }
+            assertThat(consumeUpTo(BLOCKING, last(blocking))).isEqualTo(blocking);
+            await().until(() -> send(client, TOPIC, "after").getCode() == Code.OK);
+        }
+    }
 
     private static String last(List<String> ids) {
         return ids.get(ids.size() - 1);

@@ -1,84 +1,98 @@
 package io.argosy.chaos;
 
-import org.junit.jupiter.api.extension.AfterAllCallback;
-import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.api.extension.ExtendWith;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.client.ArgosyClient;
 import io.argosy.client.Compression;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
-import io.argosy.client.ArgosyClient;
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import org.junit.jupiter.api.Order;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
-import java.io.IOException;
 import io.grpc.StatusRuntimeException;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The short form of {@link BitFlipIT} and {@link MembershipIT}. It replaces a replica, so it is the last user of the shared cluster. */
-@ExtendWith(SharedCluster.class) @Order(Integer.MAX_VALUE)
+@ExtendWith(SharedCluster.class)
+@Order(Integer.MAX_VALUE)
 class DiskRecoveryIT {
 
-@RegisterExtension static final AfterAllCallback STOP_CLUSTER = SharedCluster::stop;
+    @RegisterExtension
+    static final AfterAllCallback STOP_CLUSTER = SharedCluster::stop;
 
-private static final String TOPIC = "disk-recovery";
-private static final int REPLACEMENT = 4;
-private static final List<String> BODIES = IntStream.range(0, 20).mapToObj(i -> "stored before the disk failed " + i).toList();
+    private static final String TOPIC = "disk-recovery";
+    private static final int REPLACEMENT = 4;
+    private static final List<String> BODIES = IntStream.range(0, 20)
+            .mapToObj(i -> "stored before the disk failed " + i)
+            .toList();
 
-@Test
-void aCorruptLogIsRepairedAndAWipedFollowerIsReplaced(TestCluster cluster) throws IOException {
-cluster.argosy("topic", "create", TOPIC, "--queues", "1");
-try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build(); Producer producer = client.producer().compression(Compression.NONE).build()) {
-BODIES.forEach(body -> producer.send(Message.of(TOPIC, body.getBytes(UTF_8))));
+    @Test
+    void aCorruptLogIsRepairedAndAWipedFollowerIsReplaced(TestCluster cluster) throws IOException {
+        cluster.argosy("topic", "create", TOPIC, "--queues", "1");
+        try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
+                Producer producer =
+                        client.producer().compression(Compression.NONE).build()) {
+            BODIES.forEach(body -> producer.send(Message.of(TOPIC, body.getBytes(UTF_8))));
+        }
+        int leader = cluster.awaitLeader();
+        int corrupt = leader % 3 + 1;
+        int wiped = corrupt % 3 + 1;
+        long committed = await().until(() -> cluster.committed(leader), index -> index > 0);
+        await().until(() -> cluster.committed(corrupt) >= committed);
+
+        cluster.script("stop", Integer.toString(corrupt));
+        flipBitIn(BODIES.get(10), cluster.replicaFolder(corrupt));
+        cluster.restart(corrupt);
+        assertServesAllMessagesAsLeader(cluster, corrupt);
+
+        cluster.kill(wiped);
+        cluster.wipe(wiped);
+        cluster.replace(wiped, REPLACEMENT);
+        assertServesAllMessagesAsLeader(cluster, REPLACEMENT);
+
+        cluster.stop();
+        assertThat(ReplicaLogComparer.of(cluster, List.of(leader, corrupt, REPLACEMENT), committed))
+                .startsWith(ReplicaLogComparer.EQUAL);
+    }
+
+    private static void flipBitIn(String body, Path replicaFolder) throws IOException {
+        Path segment;
+        try (Stream<Path> files = Files.list(replicaFolder)) {
+            segment = files.filter(file -> file.toString().endsWith(".log"))
+                    .max(Path::compareTo)
+                    .orElseThrow();
+        }
+        int position = Files.readString(segment, ISO_8859_1).indexOf(body);
+        assertThat(position).as("the position of the message in %s", segment).isPositive();
+        BitFlipIT.flip(segment, position);
+    }
+
+    private static void assertServesAllMessagesAsLeader(TestCluster cluster, int replica) {
+        // The transfer is rejected while the replica still fetches log entries.
+        await().untilAsserted(() -> {
+            String output = cluster.argosyResult("raft", "transfer", "--to", Integer.toString(replica))
+                    .output();
+            assertThat(cluster.leads(replica)).as("%s", output).isTrue();
+        });
+        try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(replica), "reader")) {
+            // A read may end early until the repair is complete, but it must never return a corrupt message.
+            await().ignoreException(StatusRuntimeException.class).until(() -> {
+                List<String> served = client.readQueue(TOPIC, 0).stream()
+                        .map(message -> message.getBody().toStringUtf8())
+                        .toList();
+                assertThat(served).isEqualTo(BODIES.subList(0, served.size()));
+                return served.size() == BODIES.size();
+            });
+        }
+    }
 }
-int leader = cluster.awaitLeader();
-int corrupt = leader % 3 + 1;
-int wiped = corrupt % 3 + 1;
-long committed = await().until(() -> cluster.committed(leader), index -> index > 0);
-await().until(() -> cluster.committed(corrupt) >= committed);
-
-cluster.script("stop", Integer.toString(corrupt));
-flipBitIn(BODIES.get(10), cluster.replicaFolder(corrupt));
-cluster.restart(corrupt);
-assertServesAllMessagesAsLeader(cluster, corrupt);
-
-cluster.kill(wiped);
-cluster.wipe(wiped);
-cluster.replace(wiped, REPLACEMENT);
-assertServesAllMessagesAsLeader(cluster, REPLACEMENT);
-
-cluster.stop();
-assertThat(ReplicaLogComparer.of(cluster, List.of(leader, corrupt, REPLACEMENT), committed)).startsWith(ReplicaLogComparer.EQUAL);
-}
-
-private static void flipBitIn(String body, Path replicaFolder) throws IOException {
-Path segment;
-try (Stream<Path> files = Files.list(replicaFolder)) {
-segment = files.filter(file -> file.toString().endsWith(".log")).max(Path::compareTo).orElseThrow();
-}
-int position = Files.readString(segment, ISO_8859_1).indexOf(body);
-assertThat(position).as("the position of the message in %s", segment).isPositive();
-BitFlipIT.flip(segment, position);
-}
-
-private static void assertServesAllMessagesAsLeader(TestCluster cluster, int replica) {
-// The transfer is rejected while the replica still fetches log entries.
-await().untilAsserted(() -> {
-String output = cluster.argosyResult("raft", "transfer", "--to", Integer.toString(replica)).output();
-assertThat(cluster.leads(replica)).as("%s", output).isTrue();
-});
-try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(replica), "reader")) {
-// A read may end early until the repair is complete, but it must never return a corrupt message.
-await().ignoreException(StatusRuntimeException.class).until(() -> {
-List<String> served = client.readQueue(TOPIC, 0).stream().map(message -> message.getBody().toStringUtf8()).toList();
-assertThat(served).isEqualTo(BODIES.subList(0, served.size()));
-return served.size() == BODIES.size();
-});
-} } }

@@ -26,7 +26,9 @@ class LongRunPartsTest {
         }
 
         assertThat(assigned).as("classes in scripts/long-parts.txt").doesNotHaveDuplicates();
-        assertThat(testClasses()).isNotEmpty().filteredOn(name -> !assigned.contains(name))
+        assertThat(testClasses())
+                .isNotEmpty()
+                .filteredOn(name -> !assigned.contains(name))
                 .as("classes in no part of scripts/long-parts.txt")
                 .isEmpty();
     }
@@ -60,10 +62,15 @@ class LongRunPartsTest {
         for (String module : matches("<module>(.*)</module>", Files.readString(ROOT.resolve("pom.xml")))) {
             Path sources = ROOT.resolve(module).resolve("src/test/java");
             try (Stream<Path> files = Files.isDirectory(sources) ? Files.walk(sources) : Stream.empty()) {
-                for (Path file : files.filter(each -> each.toString().endsWith(".java")).toList()) {
+                for (Path file :
+                        files.filter(each -> each.toString().endsWith(".java")).toList()) {
                     String text = Files.readString(file);
-                    if (test.matcher(text).find() && !abstractClass.matcher(text).find()) {
-                        names.add(sources.relativize(file).toString().replace(".java", "").replace('/', '.'));
+                    if (test.matcher(text).find()
+                            && !abstractClass.matcher(text).find()) {
+                        names.add(sources.relativize(file)
+                                .toString()
+                                .replace(".java", "")
+                                .replace('/', '.'));
                     }
                 }
             }
@@ -72,12 +79,15 @@ class LongRunPartsTest {
     }
 
     private static List<String> matches(String regex, String text) {
-        return Pattern.compile(regex).matcher(text).results().map(match -> match.group(1)).toList();
+        return Pattern.compile(regex)
+                .matcher(text)
+                .results()
+                .map(match -> match.group(1))
+                .toList();
     }
 
     private static String script(String command) throws IOException, InterruptedException {
-        Process process = new ProcessBuilder("bash", "-c", "../scripts/" + command)
-                .start();
+        Process process = new ProcessBuilder("bash", "-c", "../scripts/" + command).start();
         String output = new String(process.getInputStream().readAllBytes(), UTF_8);
         String errors = new String(process.getErrorStream().readAllBytes(), UTF_8);
         assertThat(process.waitFor()).as("%s: %s", command, errors).isZero();

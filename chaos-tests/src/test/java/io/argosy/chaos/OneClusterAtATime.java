@@ -1,10 +1,10 @@
 package io.argosy.chaos;
 
-import org.junit.jupiter.api.Order;
 import java.util.Comparator;
 import org.junit.jupiter.api.ClassDescriptor;
 import org.junit.jupiter.api.ClassOrderer;
 import org.junit.jupiter.api.ClassOrdererContext;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
@@ -18,7 +18,10 @@ public final class OneClusterAtATime implements ClassOrderer, BeforeAllCallback 
     public void orderClasses(ClassOrdererContext context) {
         context.getClassDescriptors()
                 .sort(Comparator.comparing((ClassDescriptor each) -> !SharedCluster.isUsedBy(each.getTestClass()))
-                        .thenComparing(each -> each.findAnnotation(Order.class).map(Order::value).orElse(Order.DEFAULT)).thenComparing(each -> each.getTestClass().getName()));
+                        .thenComparing(each -> each.findAnnotation(Order.class)
+                                .map(Order::value)
+                                .orElse(Order.DEFAULT))
+                        .thenComparing(each -> each.getTestClass().getName()));
     }
 
     @Override

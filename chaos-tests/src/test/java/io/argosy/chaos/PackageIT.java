@@ -29,7 +29,8 @@ class PackageIT {
         Host.assumeLinux("scripts/package.sh, which uses GNU tools");
         RunDirectoryCleaner.delete(FOLDER);
         Files.createDirectories(FOLDER);
-        Ended laidOut = run(Map.of("JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1"),
+        Ended laidOut = run(
+                Map.of("JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1"),
                 Path.of(System.getProperty("argosy.home"), "scripts", "package.sh")
                         .toString(),
                 "--platforms",
@@ -156,7 +157,7 @@ class PackageIT {
         builder.environment().remove("ARGOSY_SECRET_FILE");
         builder.environment().put("ARGOSY_PROFILE", "none");
         builder.environment().put("JAVA_OPTS", String.join(" ", TestCluster.JVM_FLAGS));
-builder.environment().putAll(environment);
+        builder.environment().putAll(environment);
         Process process = builder.start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         return new Ended(process.waitFor(), output);

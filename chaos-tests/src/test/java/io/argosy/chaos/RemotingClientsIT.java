@@ -1,6 +1,5 @@
 package io.argosy.chaos;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -8,15 +7,10 @@ import io.argosy.wire.name.ResourceNames;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
-import java.util.stream.IntStream;
 import org.apache.rocketmq.client.apis.ClientException;
 import org.apache.rocketmq.client.apis.ClientServiceProvider;
 import org.apache.rocketmq.client.apis.consumer.SimpleConsumer;
@@ -24,6 +18,7 @@ import org.apache.rocketmq.client.apis.message.Message;
 import org.apache.rocketmq.client.apis.message.MessageBuilder;
 import org.apache.rocketmq.client.apis.message.MessageView;
 import org.apache.rocketmq.client.apis.producer.Producer;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -39,136 +34,166 @@ class RemotingClientsIT {
 
     private static TestCluster cluster;
 
-// The tests share these processes. Each producer and consumer in them has its own connections.
-@AutoClose private static ClassicClient v4;
+    // The tests share these processes. Each producer and consumer in them has its own connections.
+    @AutoClose
+    private static ClassicClient v4;
 
-@AutoClose private static ClassicClient v5;
+    @AutoClose
+    private static ClassicClient v5;
 
-@AutoClose private static ClassicClient v4AtReplicaWithOneRetry;
+    @AutoClose
+    private static ClassicClient v4AtReplicaWithOneRetry;
 
-@AutoClose private static ClassicClient v5AtReplicaWithTls;
+    @AutoClose
+    private static ClassicClient v5AtReplicaWithTls;
 
-@BeforeAll
-static void startClients(TestCluster shared) {
-cluster = shared;
-v4 = ClassicClient.start(OLD, cluster.endpoints());
-v5 = ClassicClient.start(NEW, cluster.endpoints());
-v4AtReplicaWithOneRetry = ClassicClient.start(OLD, cluster.replicaAddress(1), "attempts=1");
-v5AtReplicaWithTls = ClassicClient.start(NEW, cluster.replicaAddress(2), "tls=true");
-}
+    @BeforeAll
+    static void startClients(TestCluster shared) {
+        cluster = shared;
+        v4 = ClassicClient.start(OLD, cluster.endpoints());
+        v5 = ClassicClient.start(NEW, cluster.endpoints());
+        v4AtReplicaWithOneRetry = ClassicClient.start(OLD, cluster.replicaAddress(1), "attempts=1");
+        v5AtReplicaWithTls = ClassicClient.start(NEW, cluster.replicaAddress(2), "tls=true");
+    }
 
-/** Waits for a consumer group's delivery with this index, and returns its fields. */
-private static List<String> delivery(ClassicClient client, String group, int index) {
-return await().until(() -> client.lines("got", group), lines -> lines.size() > index).get(index).words();
-}
+    /** Waits for a consumer group's delivery with this index, and returns its fields. */
+    private static List<String> delivery(ClassicClient client, String group, int index) {
+        return await().until(() -> client.lines("got", group), lines -> lines.size() > index)
+                .get(index)
+                .words();
+    }
 
-/** Messages of each kind of producer come to each kind of consumer; an object that is sent twice is two messages. */
-@Test @Execution(ExecutionMode.CONCURRENT)
-void bothKindsOfClientsReadWhatBothKindsSent() {
-cluster.argosy("topic", "create", "classic-mixed");
-List<String> sent = v4.ask("sent", "send", "mixed", "classic-mixed", "a", "k1", "from 4");
-assertThat(v4.ask("sent", "again", "mixed").get(2)).isEqualTo(sent.get(2));
-v5AtReplicaWithTls.ask("sent", "send", "p", "classic-mixed", "b", "k2", "from 5");
-v5AtReplicaWithTls.ask("sent", "batch", "p", "classic-mixed", "one", "two");
-cluster.argosy("produce", "classic-mixed", "-m", "from argosy");
+    /** Messages of each kind of producer come to each kind of consumer; an object that is sent twice is two messages. */
+    @Test
+    @Execution(ExecutionMode.CONCURRENT)
+    void bothKindsOfClientsReadWhatBothKindsSent() {
+        cluster.argosy("topic", "create", "classic-mixed");
+        List<String> sent = v4.ask("sent", "send", "mixed", "classic-mixed", "a", "k1", "from 4");
+        assertThat(v4.ask("sent", "again", "mixed").get(2)).isEqualTo(sent.get(2));
+        v5AtReplicaWithTls.ask("sent", "send", "p", "classic-mixed", "b", "k2", "from 5");
+        v5AtReplicaWithTls.ask("sent", "batch", "p", "classic-mixed", "one", "two");
+        cluster.argosy("produce", "classic-mixed", "-m", "from argosy");
 
-v4.ask("consuming", "consume", "classic-old", "classic-mixed");
-v5AtReplicaWithTls.ask("consuming", "consume", "classic-young", "classic-mixed", "a");
-await().untilAsserted(() -> {
-assertThat(v4.bodies("classic-old")).containsExactlyInAnyOrder("from 4", "from 4", "from 5", "one", "two", "from argosy");
-assertThat(v5AtReplicaWithTls.bodies("classic-young")).containsExactly("from 4", "from 4");
-});
-assertThat(cluster.argosy("consume", "classic-mixed", "--group", "official", "--count", "6")).contains("from 4", "from 5", "two", "from argosy");
-}
+        v4.ask("consuming", "consume", "classic-old", "classic-mixed");
+        v5AtReplicaWithTls.ask("consuming", "consume", "classic-young", "classic-mixed", "a");
+        await().untilAsserted(() -> {
+            assertThat(v4.bodies("classic-old"))
+                    .containsExactlyInAnyOrder("from 4", "from 4", "from 5", "one", "two", "from argosy");
+            assertThat(v5AtReplicaWithTls.bodies("classic-young")).containsExactly("from 4", "from 4");
+        });
+        assertThat(cluster.argosy("consume", "classic-mixed", "--group", "official", "--count", "6"))
+                .contains("from 4", "from 5", "two", "from argosy");
+    }
 
-/** Also that of the group with the longest name. */
-@Test @Execution(ExecutionMode.CONCURRENT)
-void aMessageThatFailsComesAgainAndThenBecomesADeadLetter() {
-String group = "classic-fails" + "-".repeat(ResourceNames.GROUP_CHARS_MAX - "classic-fails".length());
-ClassicClient client = v4AtReplicaWithOneRetry;
-client.ask("consuming", "consume", group, "classic-fails");
-v4.ask("sent", "send", "p", "classic-fails", "a", "k", "poison");
+    /** Also that of the group with the longest name. */
+    @Test
+    @Execution(ExecutionMode.CONCURRENT)
+    void aMessageThatFailsComesAgainAndThenBecomesADeadLetter() {
+        String group = "classic-fails" + "-".repeat(ResourceNames.GROUP_CHARS_MAX - "classic-fails".length());
+        ClassicClient client = v4AtReplicaWithOneRetry;
+        client.ask("consuming", "consume", group, "classic-fails");
+        v4.ask("sent", "send", "p", "classic-fails", "a", "k", "poison");
 
-assertThat(delivery(client, group, 0)).contains("times=0");
-assertThat(delivery(client, group, 1)).contains("times=1", "topic=classic-fails");
-await().untilAsserted(() -> assertThat(cluster.argosyResult("dlq", "show", group).output()).contains("number 2", "poison"));
-}
+        assertThat(delivery(client, group, 0)).contains("times=0");
+        assertThat(delivery(client, group, 1)).contains("times=1", "topic=classic-fails");
+        await().untilAsserted(() ->
+                assertThat(cluster.argosyResult("dlq", "show", group).output()).contains("number 2", "poison"));
+    }
 
-/** As a group moves to official clients: these have the topic, and one classic consumer reads what failed before. */
-@Test @Execution(ExecutionMode.CONCURRENT)
-void aConsumerOfTheRetriesAloneLeavesTheTopicToOfficialOnes() {
-String group = "classic-moved";
-String retries = ResourceNames.RETRY_PREFIX + group;
-cluster.argosy("topic", "create", group, "--queues", "1");
-v4.ask("consuming", "consume", group, group);
-v4.ask("sent", "send", "p", group, "a", "k", "poison");
-assertThat(delivery(v4, group, 0)).contains("times=0");
-await().untilAsserted(() -> assertThat(cluster.argosy("timer", "list", retries)).contains(retries));
-v4.ask("left", "leave", group);
+    /** As a group moves to official clients: these have the topic, and one classic consumer reads what failed before. */
+    @Test
+    @Execution(ExecutionMode.CONCURRENT)
+    void aConsumerOfTheRetriesAloneLeavesTheTopicToOfficialOnes() {
+        String group = "classic-moved";
+        String retries = ResourceNames.RETRY_PREFIX + group;
+        cluster.argosy("topic", "create", group, "--queues", "1");
+        v4.ask("consuming", "consume", group, group);
+        v4.ask("sent", "send", "p", group, "a", "k", "poison");
+        assertThat(delivery(v4, group, 0)).contains("times=0");
+        await().untilAsserted(() ->
+                assertThat(cluster.argosy("timer", "list", retries)).contains(retries));
+        v4.ask("left", "leave", group);
 
-v5.ask("consuming", "consume", group, retries);
-cluster.argosy("produce", group, "-m", "new");
+        v5.ask("consuming", "consume", group, retries);
+        cluster.argosy("produce", group, "-m", "new");
 
-assertThat(cluster.argosy("consume", group, "--group", group, "--count", "1")).contains("new");
-assertThat(delivery(v5, group, 0)).contains("poison", "topic=" + group).doesNotContain("times=0");
-assertThat(cluster.argosy("group", "describe", group)).contains(retries);
-}
+        assertThat(cluster.argosy("consume", group, "--group", group, "--count", "1"))
+                .contains("new");
+        assertThat(delivery(v5, group, 0)).contains("poison", "topic=" + group).doesNotContain("times=0");
+        assertThat(cluster.argosy("group", "describe", group)).contains(retries);
+    }
 
-/** The queues are divided; when one of two consumers ends, the other one reads all. */
-@Test @Execution(ExecutionMode.CONCURRENT)
-void consumersShareTheQueuesAndTakeOverThoseOfOneThatIsKilled() {
-cluster.argosy("topic", "create", "classic-shared", "--queues", "4");
-try (ClassicClient killed = ClassicClient.start(NEW, cluster.endpoints())) {
-v4.ask("consuming", "consume", "classic-shared", "classic-shared");
-killed.ask("consuming", "consume", "classic-shared", "classic-shared");
-await().until(() -> { sendToEachQueue("m"); return queuesThatDelivered(killed, "m") >= 2; });
+    /** The queues are divided; when one of two consumers ends, the other one reads all. */
+    @Test
+    @Execution(ExecutionMode.CONCURRENT)
+    void consumersShareTheQueuesAndTakeOverThoseOfOneThatIsKilled() {
+        cluster.argosy("topic", "create", "classic-shared", "--queues", "4");
+        try (ClassicClient killed = ClassicClient.start(NEW, cluster.endpoints())) {
+            v4.ask("consuming", "consume", "classic-shared", "classic-shared");
+            killed.ask("consuming", "consume", "classic-shared", "classic-shared");
+            await().until(() -> {
+                sendToEachQueue("m");
+                return queuesThatDelivered(killed, "m") >= 2;
+            });
 
-killed.kill();
-sendToEachQueue("last");
+            killed.kill();
+            sendToEachQueue("last");
 
-await().until(() -> queuesThatDelivered(v4, "last") == 4);
-} }
+            await().until(() -> queuesThatDelivered(v4, "last") == 4);
+        }
+    }
 
-private static void sendToEachQueue(String body) {
-for (int queue = 0; queue < 4; queue++) { v4.ask("sent", "chosen", "p", "classic-shared", Integer.toString(queue), body); } }
+    private static void sendToEachQueue(String body) {
+        for (int queue = 0; queue < 4; queue++) {
+            v4.ask("sent", "chosen", "p", "classic-shared", Integer.toString(queue), body);
+        }
+    }
 
-private static long queuesThatDelivered(ClassicClient consumer, String body) {
-return consumer.lines("got", "classic-shared", body).stream().map(line -> line.words().get(4)).distinct().count(); }
+    private static long queuesThatDelivered(ClassicClient consumer, String body) {
+        return consumer.lines("got", "classic-shared", body).stream()
+                .map(line -> line.words().get(4))
+                .distinct()
+                .count();
+    }
 
-@Test @Execution(ExecutionMode.CONCURRENT)
-void anotherProducerOfTheGroupEndsTheTransactionOfOneThatWasKilled() {
-cluster.argosy("topic", "create", "classic-tx");
-try (ClassicClient first = ClassicClient.start(OLD, cluster.endpoints())) {
-v4.ask("consuming", "consume", "classic-tx", "classic-tx");
-first.ask("sent", "transaction", "tx", "classic-tx", "at once", "COMMIT_MESSAGE");
-assertThat(delivery(v4, "classic-tx", 0).get(2)).isEqualTo("at once");
-v5.ask("sent", "transaction", "tx", "classic-tx", "never", "ROLLBACK_MESSAGE");
-first.ask("sent", "transaction", "tx", "classic-tx", "later", "UNKNOW");
+    @Test
+    @Execution(ExecutionMode.CONCURRENT)
+    void anotherProducerOfTheGroupEndsTheTransactionOfOneThatWasKilled() {
+        cluster.argosy("topic", "create", "classic-tx");
+        try (ClassicClient first = ClassicClient.start(OLD, cluster.endpoints())) {
+            v4.ask("consuming", "consume", "classic-tx", "classic-tx");
+            first.ask("sent", "transaction", "tx", "classic-tx", "at once", "COMMIT_MESSAGE");
+            assertThat(delivery(v4, "classic-tx", 0).get(2)).isEqualTo("at once");
+            v5.ask("sent", "transaction", "tx", "classic-tx", "never", "ROLLBACK_MESSAGE");
+            first.ask("sent", "transaction", "tx", "classic-tx", "later", "UNKNOW");
 
-first.kill();
+            first.kill();
 
-assertThat(delivery(v4, "classic-tx", 1).get(2)).isEqualTo("later");
-await().until(() -> !v5.lines("checked", "later").isEmpty());
-} }
+            assertThat(delivery(v4, "classic-tx", 1).get(2)).isEqualTo("later");
+            await().until(() -> !v5.lines("checked", "later").isEmpty());
+        }
+    }
 
-/** {@link FlinkSinkIT} adds a full checkpoint interval and a failover. */
-@Test @Execution(ExecutionMode.CONCURRENT)
-void theRecordsOfFlinksSinkAreNeitherCheckedNorDeliveredBeforeTheCheckpoint() {
-String topic = "classic-flink";
-cluster.argosy("topic", "create", topic, "--queues", "2");
-v4.ask("consuming", "consume", topic, topic);
-try (ClassicClient sink = ClassicClient.start(ClassicClient.FLINK_SINK, cluster.endpoints())) {
-sink.ask("done", "write", topic, "first");
-sink.ask("done", "write", topic, "second");
-// The check of this later message shows that the broker could have checked the records.
-sink.ask("done", "unprotected", topic, "control");
-assertThat(sink.await("checked")).containsExactly("checked", "control");
-assertThat(v4.bodies(topic)).isEmpty();
+    /** {@link FlinkSinkIT} adds a full checkpoint interval and a failover. */
+    @Test
+    @Execution(ExecutionMode.CONCURRENT)
+    void theRecordsOfFlinksSinkAreNeitherCheckedNorDeliveredBeforeTheCheckpoint() {
+        String topic = "classic-flink";
+        cluster.argosy("topic", "create", topic, "--queues", "2");
+        v4.ask("consuming", "consume", topic, topic);
+        try (ClassicClient sink = ClassicClient.start(ClassicClient.FLINK_SINK, cluster.endpoints())) {
+            sink.ask("done", "write", topic, "first");
+            sink.ask("done", "write", topic, "second");
+            // The check of this later message shows that the broker could have checked the records.
+            sink.ask("done", "unprotected", topic, "control");
+            assertThat(sink.await("checked")).containsExactly("checked", "control");
+            assertThat(v4.bodies(topic)).isEmpty();
 
-sink.ask("done", "checkpoint");
+            sink.ask("done", "checkpoint");
 
-await().untilAsserted(() -> assertThat(v4.bodies(topic)).containsExactlyInAnyOrder("first", "second"));
-} }
+            await().untilAsserted(() -> assertThat(v4.bodies(topic)).containsExactlyInAnyOrder("first", "second"));
+        }
+    }
 
     private static final byte[] BODY = {0, 0, -1, 10, 13, 0};
     private static final Map<String, String> PROPERTIES = Map.of("colour", "blaugrün ✓", "number", "7");
@@ -211,23 +236,22 @@ await().untilAsserted(() -> assertThat(v4.bodies(topic)).containsExactlyInAnyOrd
         cluster.argosy("topic", "create", topic, "--queues", "1");
         RocketMqClientFactory official = TestCluster.officialClient(cluster.endpoints(), true);
         try (Producer producer = official.producer(topic)) {
-v4.ask("consuming", "consume", topic, topic);
-                sendFull(v5, topic);
-                producer.send(official(topic));
-                for (int i = 0; i < 2; i++) {
-                    assertThat(delivery(v4, topic, i))
-                            .contains(
-                                    "tags=red",
-                                    "keys=k1 k2",
-                                    "body=" + HexFormat.of().formatHex(BODY),
-                                    "own=" + new TreeMap<>(PROPERTIES));
-                }
-                v4.ask("left", "leave", topic);
+            v4.ask("consuming", "consume", topic, topic);
+            sendFull(v5, topic);
+            producer.send(official(topic));
+            for (int i = 0; i < 2; i++) {
+                assertThat(delivery(v4, topic, i))
+                        .contains(
+                                "tags=red",
+                                "keys=k1 k2",
+                                "body=" + HexFormat.of().formatHex(BODY),
+                                "own=" + new TreeMap<>(PROPERTIES));
+            }
+            v4.ask("left", "leave", topic);
 
             sendFull(v5, topic);
             producer.send(official(topic));
-            try (SimpleConsumer consumer =
-                    official.simpleConsumer(topic, topic, Duration.ofSeconds(2))) {
+            try (SimpleConsumer consumer = official.simpleConsumer(topic, topic, Duration.ofSeconds(2))) {
                 List<MessageView> received = receive(consumer, 2);
                 assertThat(received).hasSize(2).allSatisfy(view -> {
                     assertThat(view.getTag()).contains("red");
@@ -249,7 +273,7 @@ v4.ask("consuming", "consume", topic, topic);
         cluster.argosy("topic", "create", "classic-questions");
         v5AtReplicaWithTls.ask("consuming", "consume", "classic-answers", "classic-questions");
 
-            assertThat(v4AtReplicaWithOneRetry.ask("answered", "request", "p", "classic-questions", "why"))
-                    .containsExactly("answered", "answer to why");
+        assertThat(v4AtReplicaWithOneRetry.ask("answered", "request", "p", "classic-questions", "why"))
+                .containsExactly("answered", "answer to why");
     }
 }

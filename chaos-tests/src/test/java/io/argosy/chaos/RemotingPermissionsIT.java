@@ -83,13 +83,15 @@ class RemotingPermissionsIT {
     }
 
     @Test
-void anOperatorCreatesATopicWithMqadmin() {
-assertThat(mqadmin("updateTopic", "-c", "argosy", "-t", "rights-created", "-r", "3", "-w", "3")).contains("success");
+    void anOperatorCreatesATopicWithMqadmin() {
+        assertThat(mqadmin("updateTopic", "-c", "argosy", "-t", "rights-created", "-r", "3", "-w", "3"))
+                .contains("success");
 
-assertThat(cluster.argosy("topic", "describe", "rights-created")).containsPattern("g1 +3 ");
-}
+        assertThat(cluster.argosy("topic", "describe", "rights-created")).containsPattern("g1 +3 ");
+    }
 
-@Test @LongRun
+    @Test
+    @LongRun
     void operatorsFindMessagesAndChangeTopicsAndGroupsWithMqadmin() {
         assertThat(ClassicClient.mqadmin(
                         cluster.endpoints(), "classic-shop", shop, "updateTopic", "-c", "argosy", "-t", "not-granted"))

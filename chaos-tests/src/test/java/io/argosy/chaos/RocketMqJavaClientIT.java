@@ -1,18 +1,10 @@
 package io.argosy.chaos;
 
-import org.junit.jupiter.api.parallel.ResourceAccessMode;
-import org.junit.jupiter.api.parallel.ResourceLock;
-import org.junit.jupiter.api.parallel.ExecutionMode;
-import org.junit.jupiter.api.parallel.Execution;
-import org.apache.rocketmq.client.apis.producer.TransactionResolution;
-import org.apache.rocketmq.client.apis.producer.Transaction;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import java.util.LinkedHashSet;
-import java.time.Instant;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Compression;
 import io.argosy.client.Message;
@@ -22,7 +14,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -38,19 +32,25 @@ import org.apache.rocketmq.client.apis.consumer.SimpleConsumer;
 import org.apache.rocketmq.client.apis.message.MessageView;
 import org.apache.rocketmq.client.apis.producer.Producer;
 import org.apache.rocketmq.client.apis.producer.SendReceipt;
+import org.apache.rocketmq.client.apis.producer.Transaction;
+import org.apache.rocketmq.client.apis.producer.TransactionResolution;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.api.parallel.ResourceAccessMode;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** The unmodified Java client against real processes. */
 @ExtendWith(SharedCluster.class)
 class RocketMqJavaClientIT {
 
-/** More than one response holds, which is 32 messages. */
-private static final int MESSAGES = LongRun.ENABLED ? 300 : 48;
+    /** More than one response holds, which is 32 messages. */
+    private static final int MESSAGES = LongRun.ENABLED ? 300 : 48;
 
-/** Tests that kill the leader hold this lock exclusively. */
-private static final String LEADER = "leader";
+    /** Tests that kill the leader hold this lock exclusively. */
+    private static final String LEADER = "leader";
 
     private static TestCluster cluster;
 
@@ -59,7 +59,9 @@ private static final String LEADER = "leader";
         cluster = shared;
     }
 
-    @Test @Execution(ExecutionMode.CONCURRENT) @ResourceLock(value = LEADER, mode = ResourceAccessMode.READ)
+    @Test
+    @Execution(ExecutionMode.CONCURRENT)
+    @ResourceLock(value = LEADER, mode = ResourceAccessMode.READ)
     void simpleConsumerReceivesWhatWasSentOverTls() throws Exception {
         RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
         Set<String> sent = send(client, "simple-tls", MESSAGES);
@@ -68,7 +70,9 @@ private static final String LEADER = "leader";
                 .isEqualTo(sent);
     }
 
-    @Test @Execution(ExecutionMode.CONCURRENT) @ResourceLock(value = LEADER, mode = ResourceAccessMode.READ)
+    @Test
+    @Execution(ExecutionMode.CONCURRENT)
+    @ResourceLock(value = LEADER, mode = ResourceAccessMode.READ)
     void simpleConsumerReceivesWhatWasSentInPlaintextThroughAnyReplica() throws Exception {
         Set<String> sent = send(TestCluster.officialClient(cluster.replicaAddress(1), false), "simple-plain", MESSAGES);
 
@@ -78,7 +82,9 @@ private static final String LEADER = "leader";
                 .isEqualTo(sent);
     }
 
-    @Test @Execution(ExecutionMode.CONCURRENT) @ResourceLock(value = LEADER, mode = ResourceAccessMode.READ)
+    @Test
+    @Execution(ExecutionMode.CONCURRENT)
+    @ResourceLock(value = LEADER, mode = ResourceAccessMode.READ)
     void pushConsumerReceivesEverything() throws Exception {
         RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
         Set<String> sent = send(client, "push", MESSAGES);
@@ -115,7 +121,9 @@ private static final String LEADER = "leader";
         closed.join();
     }
 
-    @Test @Execution(ExecutionMode.CONCURRENT) @ResourceLock(value = LEADER, mode = ResourceAccessMode.READ)
+    @Test
+    @Execution(ExecutionMode.CONCURRENT)
+    @ResourceLock(value = LEADER, mode = ResourceAccessMode.READ)
     void messagesOfOurBatchesArriveOneByOneHoweverTheyWereCompressed() throws Exception {
         for (Compression how : Compression.values()) {
             String topic = "batches-" + how;
@@ -142,13 +150,17 @@ private static final String LEADER = "leader";
         }
     }
 
-    @Test @ResourceLock(LEADER)
+    @Test
+    @ResourceLock(LEADER)
     void consumersGetWhatTheirFiltersWantAlthoughTheLeaderIsKilled() throws Exception {
         sendTogether("filters", Compression.NONE, 2 * MESSAGES);
         RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
         Set<String> byCondition = ConcurrentHashMap.newKeySet();
         PushConsumer push = client.pushConsumer(
-                "filters-push", "filters", new FilterExpression("number >= " + MESSAGES, FilterExpressionType.SQL92), view -> {
+                "filters-push",
+                "filters",
+                new FilterExpression("number >= " + MESSAGES, FilterExpressionType.SQL92),
+                view -> {
                     byCondition.add(view.getProperties().get("number"));
                     return ConsumeResult.SUCCESS;
                 });
@@ -200,7 +212,9 @@ private static final String LEADER = "leader";
         }
     }
 
-    @Test @Execution(ExecutionMode.CONCURRENT) @ResourceLock(value = LEADER, mode = ResourceAccessMode.READ)
+    @Test
+    @Execution(ExecutionMode.CONCURRENT)
+    @ResourceLock(value = LEADER, mode = ResourceAccessMode.READ)
     void messageThatIsNotAcknowledgedComesAgainWithTheNextAttempt() throws Exception {
         RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
         send(client, "redelivery", 1);
@@ -218,56 +232,77 @@ private static final String LEADER = "leader";
         }
     }
 
-    @Test @ResourceLock(LEADER)
+    @Test
+    @ResourceLock(LEADER)
     void everythingAcknowledgedIsReceivedAlthoughTheLeaderIsKilledInTheMiddle() throws Exception {
         RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
-cluster.argosy("topic", "create", "kill-ordered", "--type", "fifo", "--queues", "1");
-for (String topic : List.of("kill-delayed", "kill-transactions", "kill-remoting")) { cluster.argosy("topic", "create", topic, "--queues", "1"); }
-try (Producer producer = client.transactionProducer("kill-transactions", view -> TransactionResolution.UNKNOWN);
- ClassicClient remoting = ClassicClient.start("4.9.8", cluster.endpoints())) {
-remoting.ask("consuming", "consume", "kill-remoting", "kill-remoting");
-remoting.ask("sent", "send", "p", "kill-remoting", "a", "k", "before");
-await().until(() -> remoting.bodies("kill-remoting").contains("before"));
-sendInOrder(producer, "1", "2", "3");
-Transaction rolledBack = sendHalf(producer, "rolled back");
-Transaction committed = sendHalf(producer, "committed");
-producer.send(RocketMqClientFactory.message("kill-delayed", "not due", Instant.now().plus(Duration.ofHours(1))));
+        cluster.argosy("topic", "create", "kill-ordered", "--type", "fifo", "--queues", "1");
+        for (String topic : List.of("kill-delayed", "kill-transactions", "kill-remoting")) {
+            cluster.argosy("topic", "create", topic, "--queues", "1");
+        }
+        try (Producer producer =
+                        client.transactionProducer("kill-transactions", view -> TransactionResolution.UNKNOWN);
+                ClassicClient remoting = ClassicClient.start("4.9.8", cluster.endpoints())) {
+            remoting.ask("consuming", "consume", "kill-remoting", "kill-remoting");
+            remoting.ask("sent", "send", "p", "kill-remoting", "a", "k", "before");
+            await().until(() -> remoting.bodies("kill-remoting").contains("before"));
+            sendInOrder(producer, "1", "2", "3");
+            Transaction rolledBack = sendHalf(producer, "rolled back");
+            Transaction committed = sendHalf(producer, "committed");
+            producer.send(RocketMqClientFactory.message(
+                    "kill-delayed", "not due", Instant.now().plus(Duration.ofHours(1))));
 
-sendAcrossFailover(client, "kill", () -> producer.send(RocketMqClientFactory.message("kill-delayed", "due", Instant.now().plusSeconds(3))));
+            sendAcrossFailover(
+                    client,
+                    "kill",
+                    () -> producer.send(RocketMqClientFactory.message(
+                            "kill-delayed", "due", Instant.now().plusSeconds(3))));
 
-remoting.ask("sent", "send", "p", "kill-remoting", "a", "k", "after");
-sendInOrder(producer, "4", "5", "6");
-rolledBack.rollback();
-committed.commit();
-await().untilAsserted(() -> assertThat(remoting.bodies("kill-remoting")).containsOnly("before", "after"));
-}
-assertThat(receive(client, "kill-ordered", "kill-ordered", 6)).containsExactly("1", "2", "3", "4", "5", "6");
-assertThat(receive(client, "kill-transactions", "kill-transactions", 1)).containsExactly("committed");
-assertThat(receive(client, "kill-delayed", "kill-delayed", 1)).containsExactly("due");
-assertThat(new ObjectMapper().readTree(cluster.argosy("timer", "list", "kill-delayed", "-o", "json")).get("items")).hasSize(1);
-}
+            remoting.ask("sent", "send", "p", "kill-remoting", "a", "k", "after");
+            sendInOrder(producer, "4", "5", "6");
+            rolledBack.rollback();
+            committed.commit();
+            await().untilAsserted(
+                            () -> assertThat(remoting.bodies("kill-remoting")).containsOnly("before", "after"));
+        }
+        assertThat(receive(client, "kill-ordered", "kill-ordered", 6)).containsExactly("1", "2", "3", "4", "5", "6");
+        assertThat(receive(client, "kill-transactions", "kill-transactions", 1)).containsExactly("committed");
+        assertThat(receive(client, "kill-delayed", "kill-delayed", 1)).containsExactly("due");
+        assertThat(new ObjectMapper()
+                        .readTree(cluster.argosy("timer", "list", "kill-delayed", "-o", "json"))
+                        .get("items"))
+                .hasSize(1);
+    }
 
-private static void sendInOrder(Producer producer, String... bodies) throws ClientException {
-for (String body : bodies) { producer.send(RocketMqClientFactory.message("kill-ordered", "one message group", body)); } }
+    private static void sendInOrder(Producer producer, String... bodies) throws ClientException {
+        for (String body : bodies) {
+            producer.send(RocketMqClientFactory.message("kill-ordered", "one message group", body));
+        }
+    }
 
-private static Transaction sendHalf(Producer producer, String body) throws ClientException {
-Transaction transaction = producer.beginTransaction();
-producer.send(RocketMqClientFactory.message("kill-transactions", body), transaction);
-return transaction; }
+    private static Transaction sendHalf(Producer producer, String body) throws ClientException {
+        Transaction transaction = producer.beginTransaction();
+        producer.send(RocketMqClientFactory.message("kill-transactions", body), transaction);
+        return transaction;
+    }
 
-    @Test @ResourceLock(LEADER)
+    @Test
+    @ResourceLock(LEADER)
     @LongRun
     void noSendFailsInAFailoverWithTheDefaultRequestTimeout() throws Exception {
         sendAcrossFailover(TestCluster.officialClientWithDefaultTimeout(cluster.endpoints()), "kill-default", () -> 0);
     }
 
-    private static void sendAcrossFailover(RocketMqClientFactory client, String topic, Callable<?> beforeKill) throws Exception {
+    private static void sendAcrossFailover(RocketMqClientFactory client, String topic, Callable<?> beforeKill)
+            throws Exception {
         Set<String> sent;
         int killed;
         try (Producer producer = client.producer(topic)) {
             sent = new java.util.HashSet<>(send(producer, topic, 0, MESSAGES));
             killed = cluster.awaitLeader();
-            beforeKill.call(); cluster.kill(killed); sent.addAll(send(producer, topic, MESSAGES, 2 * MESSAGES));
+            beforeKill.call();
+            cluster.kill(killed);
+            sent.addAll(send(producer, topic, MESSAGES, 2 * MESSAGES));
         }
         cluster.restart(killed);
 
@@ -300,9 +335,10 @@ return transaction; }
     }
 
     /** Returns the bodies in the order of their first delivery. */
-private static Set<String> receive(RocketMqClientFactory client, String group, String topic, int count)
+    private static Set<String> receive(RocketMqClientFactory client, String group, String topic, int count)
             throws Exception {
-        Set<String> received = new LinkedHashSet<>(); try (SimpleConsumer consumer = client.simpleConsumer(group, topic, Duration.ofSeconds(2))) {
+        Set<String> received = new LinkedHashSet<>();
+        try (SimpleConsumer consumer = client.simpleConsumer(group, topic, Duration.ofSeconds(2))) {
             await().until(() -> {
                 for (MessageView view : consumer.receive(32, Duration.ofSeconds(20))) {
                     received.add(body(view));

@@ -49,7 +49,8 @@ class ScriptOptionsTest {
     @ValueSource(strings = {"quickstart.sh", "cluster.sh start", "chaos.sh", "bench-backup.sh"})
     void systemWithoutSetsidGetsAnAlternativeBeforeAnythingIsBuilt(String call, @TempDir Path directory)
             throws Exception {
-        String script = "ln -s $(command -v bash dirname mkdir gzip) \"$0\" && PATH=$0 ../scripts/" + call + " --dir \"$0/data\"";
+        String script = "ln -s $(command -v bash dirname mkdir gzip) \"$0\" && PATH=$0 ../scripts/" + call
+                + " --dir \"$0/data\"";
         Process process = new ProcessBuilder("bash", "-c", script, directory.toString())
                 .redirectErrorStream(true)
                 .start();

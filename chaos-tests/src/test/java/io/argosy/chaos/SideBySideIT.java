@@ -43,7 +43,7 @@ class SideBySideIT {
             String version = run.getKey();
             Observations rocketMq = Observations.recorded(version);
             assertThat(rocketMq.scenarios()).containsAll(SuiteProgram.SMOKE_SCENARIOS);
-Observations expected = rocketMq.overriddenBy(Difference.observedWith(version))
+            Observations expected = rocketMq.overriddenBy(Difference.observedWith(version))
                     .only(scenario -> scenario.matches(SuiteProgram.SELECTION)
                             && (LongRun.ENABLED || !rocketMq.isLong(scenario)));
             run.getValue().deviationsFrom(expected).forEach(each -> deviations.add(version + ' ' + each));

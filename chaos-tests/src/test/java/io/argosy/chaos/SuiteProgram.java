@@ -20,18 +20,39 @@ import javax.tools.ToolProvider;
 /** Compiles the scenarios of the side-by-side suite, and runs them in one process for each client version. */
 final class SuiteProgram {
 
-/** The scenarios of the ordinary run. They avoid retries and queue locks, whose short timeouts are fixed in the client and can expire on a busy machine. */
-static final List<String> SMOKE_SCENARIOS = List.of("producer.synchronous", "producer.asynchronous", "producer.oneWay", "producer.batch", "producer.retries", "producer.replyToAbsentClient", "message.fields", "message.noWaitForStorage", "message.unusualTags", "message.sameIdForDifferentMessages", "delay.level", "delay.keepsTheQueue", "delay.inBatch", "transaction.forwardCommittedMessage", "transaction.invalidHalfMessage", "push.tagFilter", "push.startsBeforeTheTopicExists", "broadcast.everyMemberGetsEveryMessage", "operator.consumptionDisabled", "operator.groupSettings");
+    /** The scenarios of the ordinary run. They avoid retries and queue locks, whose short timeouts are fixed in the client and can expire on a busy machine. */
+    static final List<String> SMOKE_SCENARIOS = List.of(
+            "producer.synchronous",
+            "producer.asynchronous",
+            "producer.oneWay",
+            "producer.batch",
+            "producer.retries",
+            "producer.replyToAbsentClient",
+            "message.fields",
+            "message.noWaitForStorage",
+            "message.unusualTags",
+            "message.sameIdForDifferentMessages",
+            "delay.level",
+            "delay.keepsTheQueue",
+            "delay.inBatch",
+            "transaction.forwardCommittedMessage",
+            "transaction.invalidHalfMessage",
+            "push.tagFilter",
+            "push.startsBeforeTheTopicExists",
+            "broadcast.everyMemberGetsEveryMessage",
+            "operator.consumptionDisabled",
+            "operator.groupSettings");
 
-/** A regular expression that selects scenarios by name. Set the property to work on a few of them. */
-static final String SELECTION = System.getProperty("argosy.scenarios", LongRun.ENABLED ? ".*" : String.join("|", SMOKE_SCENARIOS));
+    /** A regular expression that selects scenarios by name. Set the property to work on a few of them. */
+    static final String SELECTION =
+            System.getProperty("argosy.scenarios", LongRun.ENABLED ? ".*" : String.join("|", SMOKE_SCENARIOS));
 
     private static final long TIMEOUT_MINUTES = LongRun.ENABLED ? 15 : 4;
 
-private static final List<String> VERSIONS = LongRun.ENABLED ? Observations.CLIENT_VERSIONS : List.of("5.3.3");
+    private static final List<String> VERSIONS = LongRun.ENABLED ? Observations.CLIENT_VERSIONS : List.of("5.3.3");
 
-/** Runs one Java program for each argument file at the same time, and fails if any fails. */
-private static final String RUN_ALL = """
+    /** Runs one Java program for each argument file at the same time, and fails if any fails. */
+    private static final String RUN_ALL = """
             pids= code=0
             for file; do "$0" "@$file" & pids="$pids $!"; done
             for pid in $pids; do wait $pid || code=1; done
@@ -98,7 +119,8 @@ private static final String RUN_ALL = """
                 "-Duser.home=" + userHome,
                 "-Djava.io.tmpdir=" + userHome,
                 "-Dsuite.timeoutSeconds=" + Long.getLong("argosy.scenarioTimeoutSeconds", 90),
-                "-Dsuite.concurrency=" + (LongRun.ENABLED ? 10 : 3), "-Dsuite.clientLog=" + System.getProperty("argosy.clientLog", "OFF"),
+                "-Dsuite.concurrency=" + (LongRun.ENABLED ? 10 : 3),
+                "-Dsuite.clientLog=" + System.getProperty("argosy.clientLog", "OFF"),
                 "-cp",
                 classes + ":" + classPath(version) + ":"
                         + compression.map(Path::toString).collect(Collectors.joining(":")),
@@ -108,7 +130,9 @@ private static final String RUN_ALL = """
                 SELECTION);
         return Files.write(
                 folder.resolve(version + ".arguments"),
-                Stream.concat(TestCluster.JVM_FLAGS.stream(), arguments).map(each -> '"' + each.replace("\\", "\\\\") + '"').toList());
+                Stream.concat(TestCluster.JVM_FLAGS.stream(), arguments)
+                        .map(each -> '"' + each.replace("\\", "\\\\") + '"')
+                        .toList());
     }
 
     private static void compile(Path classes) throws IOException {

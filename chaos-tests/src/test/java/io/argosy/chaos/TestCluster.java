@@ -1,22 +1,16 @@
 package io.argosy.chaos;
 
-import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.ClusterReadiness;
 import io.argosy.broker.ClusterReadiness.ReplicaState;
 import io.argosy.broker.state.feature.Feature;
-import io.argosy.cli.ArgosyMain;
-import io.argosy.cli.connection.ResolvedSubcommand;
-import io.argosy.client.ArgosyClient;
 import io.argosy.embedded.PortBlockReservation;
 import io.argosy.raft.RaftConfig;
 import io.argosy.server.config.HostPort;
 import io.argosy.wire.testing.Host;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -31,7 +25,6 @@ import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
-import picocli.CommandLine;
 
 /**
  * A cluster of real processes for tests: claimed ports, relaxed timing and its own directory, which is deleted at the end.
@@ -42,11 +35,15 @@ final class TestCluster extends ProcessCluster {
     /** The default of both Java clients, which a busy machine can exceed. */
     static final Duration DEFAULT_REQUEST_TIMEOUT = Duration.ofSeconds(3);
 
-
     /** For processes that run for seconds. The optimizing compiler and bytecode verification would only slow them down. */
-static final List<String> JVM_FLAGS = List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote");
+    static final List<String> JVM_FLAGS = List.of(
+            "-XX:TieredStopAtLevel=1",
+            "-XX:+UseSerialGC",
+            "-XX:-UsePerfData",
+            "-XX:+UnlockDiagnosticVMOptions",
+            "-XX:-BytecodeVerificationRemote");
 
-/** A claim for so many broker groups has the ports of nine replicas. */
+    /** A claim for so many broker groups has the ports of nine replicas. */
     private static final int CLAIMED_GROUPS = 7;
 
     private static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -134,11 +131,15 @@ static final List<String> JVM_FLAGS = List.of("-XX:TieredStopAtLevel=1", "-XX:+U
     }
 
     /** Like {@link #start()}, but runs no script if all servers are running. */
-void startStoppedServers() {
-if (!listens(claim.ports().namesrv()) || !IntStream.rangeClosed(1, nodes()).map(this::replicaPort).allMatch(TestCluster::listens)) { super.start(); }
-awaitReady(); }
+    void startStoppedServers() {
+        if (!listens(claim.ports().namesrv())
+                || !IntStream.rangeClosed(1, nodes()).map(this::replicaPort).allMatch(TestCluster::listens)) {
+            super.start();
+        }
+        awaitReady();
+    }
 
-/** Restarts a replica that is not expected to become ready, or not yet. */
+    /** Restarts a replica that is not expected to become ready, or not yet. */
     void restartWithoutWaiting(int replica) {
         super.restart(replica);
     }
@@ -177,7 +178,7 @@ awaitReady(); }
                 "g1", replica, ready(replica), leads(replica), level.find() ? Integer.parseInt(level.group(1)) : 0);
     }
 
-/** On a busy machine an election may be under way at any time. */
+    /** On a busy machine an election may be under way at any time. */
     int awaitLeader() {
         return await().atMost(PATIENCE)
                 .until(this::leader, OptionalInt::isPresent)
@@ -209,7 +210,6 @@ awaitReady(); }
             throw new UncheckedIOException(e);
         }
     }
-
 
     /** Returns a factory of RocketMQ gRPC clients whose requests do not time out on a busy machine. */
     static RocketMqClientFactory officialClient(String endpoints, boolean tls) {

@@ -75,7 +75,8 @@ class TestCodeRulesTest {
                         "disabled",
                         "use @LongRun, or an assumption that names what the host lacks",
                         type -> Stream.of(EnabledIfSystemProperty.class, Disabled.class)
-                                .anyMatch(kind -> annotations(type, kind).findAny().isPresent())));
+                                .anyMatch(kind ->
+                                        annotations(type, kind).findAny().isPresent())));
     }
 
     @ParameterizedTest

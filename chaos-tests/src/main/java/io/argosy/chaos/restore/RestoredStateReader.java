@@ -41,8 +41,7 @@ final class RestoredStateReader {
 
     static RestoredState read(ProcessCluster cluster, int leader) throws ClientException, IOException {
         List<Long> waiting = waiting(cluster, leader);
-        try (ArgosyClient client =
-                ProcessCluster.client(cluster.endpoints()).build()) {
+        try (ArgosyClient client = ProcessCluster.client(cluster.endpoints()).build()) {
             return new RestoredState(queued(client), waiting, consumeRest(cluster, leader));
         }
     }

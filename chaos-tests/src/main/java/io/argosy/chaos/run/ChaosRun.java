@@ -48,10 +48,13 @@ public final class ChaosRun implements Callable<Integer> {
     @Option(names = "--seconds", defaultValue = "300", description = "Seconds for which faults are injected")
     private int seconds;
 
-    @Option(names = "--faults", defaultValue = "${env:CHAOS_FAULTS:-1000}", description = "Use only this many of the scenario's faults, counted from its first")
-private int faultsMax;
+    @Option(
+            names = "--faults",
+            defaultValue = "${env:CHAOS_FAULTS:-1000}",
+            description = "Use only this many of the scenario's faults, counted from its first")
+    private int faultsMax;
 
-@Option(names = "--rate", defaultValue = "300", description = "Messages per second")
+    @Option(names = "--rate", defaultValue = "300", description = "Messages per second")
     private int rate;
 
     @Option(names = "--seed", defaultValue = "1")
@@ -140,8 +143,8 @@ private int faultsMax;
             (scenario == ChaosScenario.S9 ? earlier.orElse(cluster) : cluster).start();
             // If a bug was deliberately added to the broker, messages are expected to be lost, so wait only briefly for
             // the final deliveries.
-            ChaosRunExecutor.RunOptions orders =
-                    new ChaosRunExecutor.RunOptions(scenario, seconds, faultsMax, rate, seed, planted.isEmpty(), own.home());
+            ChaosRunExecutor.RunOptions orders = new ChaosRunExecutor.RunOptions(
+                    scenario, seconds, faultsMax, rate, seed, planted.isEmpty(), own.home());
             ChaosRunResult outcome = new ChaosRunExecutor(cluster, earlier, links, observer, orders, out).run();
             report(outcome, observer, folder);
             return outcome;

@@ -68,7 +68,8 @@ final class ChaosRunExecutor {
      * @param patient whether to use the full timeout for the final deliveries
      * @param home the source checkout or an unpacked distribution
      */
-    record RunOptions(ChaosScenario scenario, int seconds, int faultsMax, int rate, long seed, boolean patient, Path home) {}
+    record RunOptions(
+            ChaosScenario scenario, int seconds, int faultsMax, int rate, long seed, boolean patient, Path home) {}
 
     private final ProcessCluster cluster;
     private final Optional<ProcessCluster> earlier;
@@ -137,8 +138,7 @@ final class ChaosRunExecutor {
                     ChaosConsumerGroup.OFFICIAL_SIMPLE));
         }
         Optional<String> brokenOff = Optional.empty();
-        try (ArgosyClient client =
-                        ProcessCluster.client(cluster.endpoints()).build();
+        try (ArgosyClient client = ProcessCluster.client(cluster.endpoints()).build();
                 LeaderElectionMonitor elections = new LeaderElectionMonitor(cluster, members, observer.history());
                 FinalQueueReader reading = new FinalQueueReader(client, observer.history(), scenario.trims())) {
             try (var clients = new ChaosClientProcesses(cluster.folder().toAbsolutePath(), work, observer)) {
@@ -150,7 +150,12 @@ final class ChaosRunExecutor {
                 }
                 awaitBegin(client, clients, groups);
                 strike(
-                        new ChaosFaultSchedule(scenario.strikes(cluster, earlier).stream().limit(options.faultsMax).toList(), options.seed, scenario.isMixed()),
+                        new ChaosFaultSchedule(
+                                scenario.strikes(cluster, earlier).stream()
+                                        .limit(options.faultsMax)
+                                        .toList(),
+                                options.seed,
+                                scenario.isMixed()),
                         context);
                 scenario.last(cluster).ifPresent(fault -> strike(fault, context));
                 clients.settle();

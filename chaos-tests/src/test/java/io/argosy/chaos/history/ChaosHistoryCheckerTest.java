@@ -1,10 +1,10 @@
 package io.argosy.chaos.history;
 
-import java.lang.management.ManagementFactory;
-import java.lang.management.MemoryMXBean;
-import io.argosy.wire.testing.LongRun;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.wire.testing.LongRun;
+import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryMXBean;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -539,7 +539,7 @@ class ChaosHistoryCheckerTest {
     @Test
     void longRunsFitIntoMemory() {
         int messages = LongRun.ENABLED ? 2_500_000 : 200_000;
-long bytesBefore = retainedBytes();
+        long bytesBefore = retainedBytes();
         Story story = new Story();
         for (int i = 0; i < messages; i++) {
             story.sent(i, ChaosMessageKind.ORDERED, i / 100)
@@ -550,8 +550,16 @@ long bytesBefore = retainedBytes();
 
         ChaosHistoryChecker.Totals totals = story.history.finish(GROUPS, true);
 
-        assertThat((retainedBytes() - bytesBefore) / messages).as("bytes per message").isLessThan(200);
-assertThat(totals.stored()).isEqualTo(messages); assertThat(story.history.anomalies().isEmpty()).isTrue(); }
+        assertThat((retainedBytes() - bytesBefore) / messages)
+                .as("bytes per message")
+                .isLessThan(200);
+        assertThat(totals.stored()).isEqualTo(messages);
+        assertThat(story.history.anomalies().isEmpty()).isTrue();
+    }
 
-private static long retainedBytes() { MemoryMXBean memory = ManagementFactory.getMemoryMXBean(); memory.gc(); return memory.getHeapMemoryUsage().getUsed(); }
+    private static long retainedBytes() {
+        MemoryMXBean memory = ManagementFactory.getMemoryMXBean();
+        memory.gc();
+        return memory.getHeapMemoryUsage().getUsed();
+    }
 }
