@@ -161,6 +161,7 @@ run_part() {
   local name=$1 classes=$logs/$1.classes others=$PWD/$logs/$1.excluded start=$SECONDS before=$failed result=PASSED
   say "testing the part $name"
   classes_of_part "$name" >"$classes"
+  if [[ $(modules_of_part "$name") = *chaos-tests* ]]; then create_class_archive & wait; fi
   # The other classes are excluded, because -Dtest would override the selection in the POMs.
   { echo '**/*$*'; test_classes . | grep -vxFf "$classes" | tr . / | sed 's/$/.java/'; } >"$others"
   run_tests "$name" -pl "$(modules_of_part "$name" | paste -sd , -)" -am \
@@ -199,8 +200,6 @@ fi
 wait
 
 if [ "$long_run" = yes ]; then
-  create_class_archive &
-  wait
   for name in ${part:-$(list_parts)}; do run_part "$name"; done
 else
   run_ordinary_tests
