@@ -96,7 +96,7 @@ class AccessTest {
 
     /** Returns the text of the FORBIDDEN error with which the call must end. */
     private static String rejection(LeaderWiring leading, String method, MessageLite request) {
-        LeaderUnderTest.Answer answer = new LeaderUnderTest.Answer();
+        LeaderFixture.Answer answer = new LeaderFixture.Answer();
         Optional.ofNullable(LeaderMethodTable.of(leading).get(method))
                 .orElseThrow()
                 .handler()

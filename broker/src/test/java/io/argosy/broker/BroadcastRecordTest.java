@@ -95,7 +95,7 @@ class BroadcastRecordTest {
                 new CallContext("member", new AuthenticationResult(user, ""), "", "JAVA", "", "", "", 0, 0);
         requireNonNull(LeaderMethodTable.of(leader.leading()).get("WatchMembers"))
                 .handler()
-                .handle(context, request.toByteString(), new LeaderUnderTest.Answer());
+                .handle(context, request.toByteString(), new LeaderFixture.Answer());
         // The timers have one thread, on which the leader also handles the request.
         CompletableFuture<Boolean> handled = new CompletableFuture<>();
         var unused = leader.leading().timers().schedule(0, () -> handled.complete(true));

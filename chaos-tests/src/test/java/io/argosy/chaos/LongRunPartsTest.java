@@ -25,12 +25,7 @@ class LongRunPartsTest {
             script("verify.sh --list-parts --part " + part).lines().forEach(assigned::add);
         }
 
-        assertThat(assigned).as("classes in scripts/long-parts.txt").doesNotHaveDuplicates();
-        assertThat(testClasses())
-                .isNotEmpty()
-                .filteredOn(name -> !assigned.contains(name))
-                .as("classes in no part of scripts/long-parts.txt")
-                .isEmpty();
+        assertThat(assigned).as("classes in scripts/long-parts.txt").containsExactlyInAnyOrderElementsOf(testClasses());
     }
 
     @Test
@@ -56,7 +51,7 @@ class LongRunPartsTest {
 
     /** Finds classes by their annotations, so that a class whose name Maven does not select is reported too. */
     private static List<String> testClasses() throws IOException {
-        Pattern test = Pattern.compile("(?m)^ +@(Test|ParameterizedTest|RepeatedTest|TestFactory)\\b");
+        Pattern test = Pattern.compile("(?m)^ +@(Test|ParameterizedTest|RepeatedTest|TestFactory)\\b|^class \\w+ extends \\w+Test ");
         Pattern abstractClass = Pattern.compile("(?m)^(public )?abstract class");
         List<String> names = new ArrayList<>();
         for (String module : matches("<module>(.*)</module>", Files.readString(ROOT.resolve("pom.xml")))) {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /** What was sent waits for ever here: nothing delivers it, and no producer is asked. */
 final class OverdueMessageGaugesTest {
 
-    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final OverdueMessageGauges trouble = new OverdueMessageGauges(leader.waiting, leader.clock);
 
     OverdueMessageGaugesTest() {

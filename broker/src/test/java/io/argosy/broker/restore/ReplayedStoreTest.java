@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.argosy.archive.ArchivedEntry;
 import io.argosy.archive.LogPosition;
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.retention.SavingLeader;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.CreateTopic;
@@ -53,7 +53,7 @@ final class ReplayedStoreTest {
     @Test
     void savedMessagesComeFromTheCheckpointOrTheReplayAndSurviveACrash() throws IOException {
         try (RocksStateStore store = RocksStateStore.open(directory.resolve("primary"), STATE_BYTES)) {
-            LeaderUnderTest primary = new LeaderUnderTest(store);
+            LeaderFixture primary = new LeaderFixture(store);
             List<LogEntry> log = new ArrayList<>();
             primary.machine.onApplied(log::addAll);
             primary.commit(new RaiseFeatureLevel(primary.nowMillis.get(), Feature.LEVEL_SUPPORTED));
@@ -88,7 +88,7 @@ final class ReplayedStoreTest {
         }
     }
 
-    private static void publish(LeaderUnderTest leader, String... bodies) {
+    private static void publish(LeaderFixture leader, String... bodies) {
         for (String body : bodies) {
             ByteBuffer message = ByteString.copyFromUtf8(body).asReadOnlyByteBuffer();
             int bytes = message.remaining();
@@ -103,7 +103,7 @@ final class ReplayedStoreTest {
         return state.saved().read(TOPIC_ID, 0, 1, Long.MAX_VALUE, Long.MAX_VALUE);
     }
 
-    private Start checkpoint(LeaderUnderTest primary, String name) throws IOException {
+    private Start checkpoint(LeaderFixture primary, String name) throws IOException {
         InetSocketAddress unusedAddress = InetSocketAddress.createUnresolved("localhost", 1);
         RaftConfig raft = new RaftConfig(
                 "g1",

@@ -4,7 +4,7 @@ import static io.argosy.broker.BrokerFixtures.retentionSettings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.broker.leader.retention.DeletedResourcePurger;
 import io.argosy.broker.state.command.BrokerGroupStage;
@@ -75,7 +75,7 @@ final class UndoTest {
     private static final int ORDERS = 1;
 
     private InMemoryStateStore store = new InMemoryStateStore();
-    private LeaderUnderTest leader = new LeaderUnderTest(store);
+    private LeaderFixture leader = new LeaderFixture(store);
 
     @BeforeEach
     void createOrders() {
@@ -90,7 +90,7 @@ final class UndoTest {
     private void restart() {
         leader.machine.flush();
         store = store.crash();
-        leader = new LeaderUnderTest(store, leader.raft.entries());
+        leader = new LeaderFixture(store, leader.raft.entries());
     }
 
     private static PublishBatch batch(int topicId, int count) {
@@ -567,7 +567,7 @@ final class UndoTest {
 
     @Test
     void aBrokerGroupThatCopiesAShorterRetentionHasAnHourOfItsOwn() {
-        LeaderUnderTest other = new LeaderUnderTest(new InMemoryStateStore());
+        LeaderFixture other = new LeaderFixture(new InMemoryStateStore());
         other.commit(new CreateTopic(NOW, "orders", 1, DAYS));
         keepFor(Duration.ofHours(1), 0);
         ByteBuffer copy = new SettingsSynchronizer(leader.topics, leader.progress)
@@ -587,7 +587,7 @@ final class UndoTest {
 
     @Test
     void thePlaceThatComesBackLastDoesNotShortenTheRetentionOfTheOthers() {
-        LeaderUnderTest other = new LeaderUnderTest(new InMemoryStateStore());
+        LeaderFixture other = new LeaderFixture(new InMemoryStateStore());
         other.commit(new CreateTopic(NOW, "orders", 1, Duration.ofHours(1)));
         delete("orders");
         other.commit(new DeleteTopic(NOW, "orders", UNTIL));

@@ -1,8 +1,8 @@
 package io.argosy.raft.core;
 
-import static io.argosy.raft.core.CoreUnderTest.ONE;
-import static io.argosy.raft.core.CoreUnderTest.THREE;
-import static io.argosy.raft.core.CoreUnderTest.TWO;
+import static io.argosy.raft.core.RaftCoreFixture.ONE;
+import static io.argosy.raft.core.RaftCoreFixture.THREE;
+import static io.argosy.raft.core.RaftCoreFixture.TWO;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.raft.MembershipChange;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 @Tag("R35")
 class FullDiskTest {
 
-    private static void tickAnswered(CoreUnderTest one, long millis, boolean othersFull) {
+    private static void tickAnswered(RaftCoreFixture one, long millis, boolean othersFull) {
         for (long i = 0; i < millis; i += 50) {
             one.tickFor(50);
             one.receive(TWO, new HeartbeatResponse(1, 0, 0, 0, 0, othersFull, 1));
@@ -27,7 +27,7 @@ class FullDiskTest {
 
     @Test
     void leaderTransfersLeadershipIfItsDiskStaysFull() {
-        CoreUnderTest one = CoreUnderTest.establishedLeader();
+        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
 
         one.core.diskFull(true);
         tickAnswered(one, 11_900, false);
@@ -39,7 +39,7 @@ class FullDiskTest {
 
     @Test
     void leaderStaysWhereAllAreFull() {
-        CoreUnderTest one = CoreUnderTest.establishedLeader();
+        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
 
         one.core.diskFull(true);
         tickAnswered(one, 15_000, true);
@@ -50,7 +50,7 @@ class FullDiskTest {
 
     @Test
     void leaderIsHandedOverByHandWhereAllAreFull() {
-        CoreUnderTest one = CoreUnderTest.establishedLeader();
+        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
         one.core.diskFull(true);
         tickAnswered(one, 100, true);
 
@@ -61,7 +61,7 @@ class FullDiskTest {
     /** A higher priority alone does not make a full replica the better leader. */
     @Test
     void leaderThatIsFullForAMomentKeepsWhatAFullReplicaWouldGet() {
-        CoreUnderTest one = CoreUnderTest.establishedLeader();
+        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
         MembershipChange higher = new MembershipChange.SetPriority(TWO, 200);
         assertThat(one.core.changeMembership(higher, one.now())).isInstanceOf(RaftAdminDecision.Appended.class);
         one.settle();
@@ -75,7 +75,7 @@ class FullDiskTest {
 
     @Test
     void leaderStaysIfItsDiskHasFreeSpaceAgain() {
-        CoreUnderTest one = CoreUnderTest.establishedLeader();
+        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
 
         one.core.diskFull(true);
         tickAnswered(one, 11_000, false);
@@ -87,7 +87,7 @@ class FullDiskTest {
 
     @Test
     void followerTellsItsLeaderAndStillCampaignsIfItMust() {
-        CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4).following(4);
+        RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
         one.core.diskFull(true);
 
         one.receive(TWO, new RaftMessage.Heartbeat(4, 0, 0, 0));

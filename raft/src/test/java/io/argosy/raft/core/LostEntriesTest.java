@@ -1,12 +1,12 @@
 package io.argosy.raft.core;
 
-import static io.argosy.raft.core.CoreUnderTest.ONE;
-import static io.argosy.raft.core.CoreUnderTest.THREE;
-import static io.argosy.raft.core.CoreUnderTest.TWO;
-import static io.argosy.raft.core.CoreUnderTest.append;
-import static io.argosy.raft.core.CoreUnderTest.entries;
-import static io.argosy.raft.core.CoreUnderTest.preVote;
-import static io.argosy.raft.core.CoreUnderTest.vote;
+import static io.argosy.raft.core.RaftCoreFixture.ONE;
+import static io.argosy.raft.core.RaftCoreFixture.THREE;
+import static io.argosy.raft.core.RaftCoreFixture.TWO;
+import static io.argosy.raft.core.RaftCoreFixture.append;
+import static io.argosy.raft.core.RaftCoreFixture.entries;
+import static io.argosy.raft.core.RaftCoreFixture.preVote;
+import static io.argosy.raft.core.RaftCoreFixture.vote;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -40,8 +40,8 @@ class LostEntriesTest {
     /** They were durable once, and nothing tells what they were. */
     private static final LostEntryRange UNKNOWN = new LostEntryRange(4, 5, false, false);
 
-    private static CoreUnderTest replicaThatLost(int voters, LostEntryRange lost) {
-        CoreUnderTest one = CoreUnderTest.of(ONE, voters, 2, 0, 1, 1, 2, 2);
+    private static RaftCoreFixture replicaThatLost(int voters, LostEntryRange lost) {
+        RaftCoreFixture one = RaftCoreFixture.of(ONE, voters, 2, 0, 1, 1, 2, 2);
         one.core.corrupt(List.of(lost));
         return one;
     }
@@ -55,7 +55,7 @@ class LostEntriesTest {
 
         @Test
         void replicaVotesAsTheLogThatItHad() {
-            CoreUnderTest one = replicaThatLost(3, ROTTEN);
+            RaftCoreFixture one = replicaThatLost(3, ROTTEN);
 
             one.receive(TWO, vote(3, 4, 2));
             one.settle();
@@ -66,7 +66,7 @@ class LostEntriesTest {
 
         @Test
         void replicaSaysThatNothingIsLeftOfWhatGoesBeyondTheCandidatesLog() {
-            CoreUnderTest one = replicaThatLost(3, TORN);
+            RaftCoreFixture one = replicaThatLost(3, TORN);
 
             one.receive(TWO, vote(3, 3, 1));
             one.settle();
@@ -77,7 +77,7 @@ class LostEntriesTest {
 
         @Test
         void entryThatIsStillThereIsNotGivenUp() {
-            CoreUnderTest one = replicaThatLost(3, TORN);
+            RaftCoreFixture one = replicaThatLost(3, TORN);
 
             one.receive(TWO, givesUp(3, 2, 1));
             one.settle();
@@ -87,7 +87,7 @@ class LostEntriesTest {
 
         @Test
         void entryThatWasDurableIsNotGivenUpWhateverOthersSay() {
-            CoreUnderTest one = replicaThatLost(3, ROTTEN);
+            RaftCoreFixture one = replicaThatLost(3, ROTTEN);
 
             one.receive(TWO, givesUp(3, 3, 1));
             one.settle();
@@ -97,7 +97,7 @@ class LostEntriesTest {
 
         @Test
         void doubtfulEntriesAreGivenUpOnceNobodyHasThem() {
-            CoreUnderTest one = replicaThatLost(3, TORN);
+            RaftCoreFixture one = replicaThatLost(3, TORN);
 
             one.receive(TWO, givesUp(3, 3, 1));
             one.settle();
@@ -108,7 +108,7 @@ class LostEntriesTest {
         /** It may have been repaired meanwhile. */
         @Test
         void nothingIsGivenUpWhileASnapshotIsTakenOver() {
-            CoreUnderTest one = replicaThatLost(3, TORN);
+            RaftCoreFixture one = replicaThatLost(3, TORN);
             one.core.needSnapshot(2);
             assertThat(one.core.beginInstall(2, 1)).isEqualTo(RaftCore.SnapshotAction.STATE_ONLY);
 
@@ -120,7 +120,7 @@ class LostEntriesTest {
 
         @Test
         void nothingIsCommittedWhileASnapshotIsTakenOver() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 1);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1);
             one.receive(TWO, append(2, 3, 1, 1, List.of()));
             one.settle();
             assertThat(one.core.beginInstall(9, 2)).isEqualTo(RaftCore.SnapshotAction.STATE_AND_LOG);
@@ -136,7 +136,7 @@ class LostEntriesTest {
 
         @Test
         void voteIsStillGivenOncePerTerm() {
-            CoreUnderTest one = replicaThatLost(3, TORN);
+            RaftCoreFixture one = replicaThatLost(3, TORN);
             one.receive(THREE, vote(3, 5, 2));
 
             one.receive(TWO, givesUp(3, 3, 1));
@@ -151,7 +151,7 @@ class LostEntriesTest {
 
         @Test
         void replicaCampaignsWithWhatIsInFrontOfTheLossAndWithoutItsOwnVote() {
-            CoreUnderTest one = replicaThatLost(3, ROTTEN);
+            RaftCoreFixture one = replicaThatLost(3, ROTTEN);
 
             one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
 
@@ -162,7 +162,7 @@ class LostEntriesTest {
 
         @Test
         void majorityThatNeverHadTheEntriesElectsItAndTheyAreGivenUp() {
-            CoreUnderTest one = replicaThatLost(3, ROTTEN);
+            RaftCoreFixture one = replicaThatLost(3, ROTTEN);
             one.core.peerReset(TWO, 12);
 
             one.elect(TWO, THREE);
@@ -179,7 +179,7 @@ class LostEntriesTest {
 
         @Test
         void allVotersMustAnswerBeforeWhatMayHaveBeenAcknowledgedIsGivenUp() {
-            CoreUnderTest one = replicaThatLost(3, TORN);
+            RaftCoreFixture one = replicaThatLost(3, TORN);
             one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             one.receive(TWO, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
             assertThat(one.core.role()).isEqualTo(RaftRole.PRE_CANDIDATE);
@@ -201,7 +201,7 @@ class LostEntriesTest {
 
         @Test
         void allLostTheSameAndTheyGoOnTogether() {
-            CoreUnderTest one = replicaThatLost(3, TORN);
+            RaftCoreFixture one = replicaThatLost(3, TORN);
             one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             one.receive(TWO, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
             one.receive(THREE, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
@@ -219,7 +219,7 @@ class LostEntriesTest {
 
         @Test
         void answerOfAnOlderTermIsNoNack() {
-            CoreUnderTest one = replicaThatLost(3, TORN);
+            RaftCoreFixture one = replicaThatLost(3, TORN);
             one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             one.receive(TWO, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
             one.receive(THREE, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
@@ -235,7 +235,7 @@ class LostEntriesTest {
 
         @Test
         void singleReplicaContinuesWithoutItsTornTail() {
-            CoreUnderTest one = replicaThatLost(1, TORN);
+            RaftCoreFixture one = replicaThatLost(1, TORN);
 
             one.tickUntil(RaftRole.CANDIDATE, 700);
             one.settle();
@@ -246,7 +246,7 @@ class LostEntriesTest {
 
         @Test
         void singleReplicaWaitsForAnOperatorIfLostEntriesWereDurable() {
-            CoreUnderTest one = replicaThatLost(1, ROTTEN);
+            RaftCoreFixture one = replicaThatLost(1, ROTTEN);
 
             one.tickFor(3_000);
 
@@ -256,7 +256,7 @@ class LostEntriesTest {
 
         @Test
         void replicaThatLostSomethingCommittedDoesNotCampaign() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 1, 2, 2);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 2, 2);
             one.core.corrupt(List.of(new LostEntryRange(1, 1, true, false), TORN));
 
             one.tickFor(3_000);
@@ -266,7 +266,7 @@ class LostEntriesTest {
 
         @Test
         void candidateThatFindsDamageStepsBack() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 1, 2, 2);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 2, 2);
             one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             one.receive(TWO, new VoteResponse(3, true, true, VoteRejection.NONE));
             one.settle();
@@ -285,7 +285,7 @@ class LostEntriesTest {
 
         @Test
         void leaderThatFindsDamageResignsAndCountsItsLogNoFurther() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             long before = one.core.commitIndex();
             one.propose(10);
             one.settle();
@@ -303,20 +303,20 @@ class LostEntriesTest {
     @Nested
     class Following {
 
-        private AppendResponse answerTo(CoreUnderTest one, AppendRequest request) {
+        private AppendResponse answerTo(RaftCoreFixture one, AppendRequest request) {
             one.receive(TWO, request);
             one.settle();
             return one.lastTo(TWO, AppendResponse.class);
         }
 
         /** For the time in which others may commit the entries. */
-        private CoreUnderTest followerWhoWaitedLongEnough(LostEntryRange lost) {
-            CoreUnderTest one = replicaThatLost(3, lost);
+        private RaftCoreFixture followerWhoWaitedLongEnough(LostEntryRange lost) {
+            RaftCoreFixture one = replicaThatLost(3, lost);
             waitLongEnough(one, 3);
             return one;
         }
 
-        private void waitLongEnough(CoreUnderTest one, long commitIndex) {
+        private void waitLongEnough(RaftCoreFixture one, long commitIndex) {
             answerTo(one, append(3, 5, 2, commitIndex, List.of()));
             for (int i = 0; i < 130; i++) {
                 one.tickFor(10);
@@ -327,7 +327,7 @@ class LostEntriesTest {
 
         @Test
         void entriesThatMayBeCommittedByOthersAreNotReplacedAtOnce() {
-            CoreUnderTest one = replicaThatLost(3, UNKNOWN);
+            RaftCoreFixture one = replicaThatLost(3, UNKNOWN);
 
             AppendResponse answer = answerTo(one, append(3, 3, 1, 3, entries(4, 2, 2, 3)));
 
@@ -338,7 +338,7 @@ class LostEntriesTest {
 
         @Test
         void majorityThatNeedsThisReplicaGoesOn() {
-            CoreUnderTest one = followerWhoWaitedLongEnough(UNKNOWN);
+            RaftCoreFixture one = followerWhoWaitedLongEnough(UNKNOWN);
 
             AppendResponse behind = answerTo(one, append(3, 6, 3, 3, List.of()));
             AppendResponse replaced = answerTo(one, append(3, 3, 1, 3, entries(4, 2, 2, 3)));
@@ -351,9 +351,9 @@ class LostEntriesTest {
 
         @Test
         void foundingMembershipIsReplacedByTheSame() {
-            RestoredRaftState whole = CoreUnderTest.restored(3, 2, 0, 1, 1, 2, 2);
-            CoreUnderTest one = new CoreUnderTest(
-                    CoreUnderTest.config(ONE),
+            RestoredRaftState whole = RaftCoreFixture.restored(3, 2, 0, 1, 1, 2, 2);
+            RaftCoreFixture one = new RaftCoreFixture(
+                    RaftCoreFixture.config(ONE),
                     new RestoredRaftState(whole.hardState(), whole.configs(), 1, 5, whole.terms(), 0, true));
             one.core.corrupt(List.of(new LostEntryRange(1, 5, false, false)));
             waitLongEnough(one, 0);
@@ -372,7 +372,7 @@ class LostEntriesTest {
         /** The header of the file after the lost entries says that the last of them was of term 2. */
         @Test
         void aLostEntryThatMustHaveBeenOfALaterTermThanTheLeadersIsReplacedAtOnce() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 1, 1, 2, 2);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 1, 2, 2);
             one.core.corrupt(List.of(new LostEntryRange(4, 5, false, false)));
 
             AppendResponse answer = answerTo(one, append(3, 3, 1, 3, entries(4, 1, 1, 1, 1)));
@@ -383,7 +383,7 @@ class LostEntriesTest {
 
         @Test
         void replicaVotesAsIfItHadItsAbandonedEntriesUntilTheLeadersLogReplacesThem() {
-            CoreUnderTest one = followerWhoWaitedLongEnough(UNKNOWN);
+            RaftCoreFixture one = followerWhoWaitedLongEnough(UNKNOWN);
             one.receive(TWO, append(3, 3, 1, 3, entries(4, 2)));
             RaftOutput.PersistRequest persist = one.take().persist().orElseThrow();
             assertThat(persist.truncateFrom()).hasValue(4);
@@ -407,12 +407,12 @@ class LostEntriesTest {
          * As {@code LogRecovery} restores a log that begins after a snapshot of index 5 and whose only file has lost
          * its header.
          */
-        private static CoreUnderTest replicaThatLostItsOnlyFile() {
-            CoreUnderTest one = new CoreUnderTest(
-                    CoreUnderTest.config(ONE),
+        private static RaftCoreFixture replicaThatLostItsOnlyFile() {
+            RaftCoreFixture one = new RaftCoreFixture(
+                    RaftCoreFixture.config(ONE),
                     new RestoredRaftState(
                             new HardState(3, Optional.empty()),
-                            List.of(new IndexedMembership(1, CoreUnderTest.group(3))),
+                            List.of(new IndexedMembership(1, RaftCoreFixture.group(3))),
                             6,
                             8,
                             List.of(new TermStart(8, 2)),
@@ -424,7 +424,7 @@ class LostEntriesTest {
 
         @Test
         void aTermThatIsLostInFrontOfTheLogContradictsNobody() {
-            CoreUnderTest one = replicaThatLostItsOnlyFile();
+            RaftCoreFixture one = replicaThatLostItsOnlyFile();
 
             assertThat(answerTo(one, append(3, 8, 2, 8, List.of())).hintIndex()).isEqualTo(5);
             AppendResponse behind = answerTo(one, append(3, 5, 2, 8, entries(6, 2, 2, 2)));
@@ -440,7 +440,7 @@ class LostEntriesTest {
         @Test
         void aTermThatIsLostInFrontOfALogThatIsGivenUpIsTheLeaders() {
             for (int inFront = 0; inFront < 2; inFront++) {
-                CoreUnderTest one = replicaThatLostItsOnlyFile();
+                RaftCoreFixture one = replicaThatLostItsOnlyFile();
                 waitLongEnough(one, 5);
 
                 one.receive(
@@ -457,7 +457,7 @@ class LostEntriesTest {
 
         @Test
         void olderLogComesBackInFrontOfALostTerm() {
-            CoreUnderTest one = replicaThatLostItsOnlyFile();
+            RaftCoreFixture one = replicaThatLostItsOnlyFile();
 
             one.core.prepended(3, List.of(new TermStart(2, 1), new TermStart(4, 2)));
 
@@ -468,10 +468,10 @@ class LostEntriesTest {
 
         @Test
         void aMembershipAmongWhatIsRepairedIsInForceBeforeTheReplicaCanLead() {
-            CoreUnderTest one = replicaThatLost(3, UNKNOWN);
+            RaftCoreFixture one = replicaThatLost(3, UNKNOWN);
             Membership later = one.core.membership().orElseThrow().membership().withFlush(RaftConfig.FlushMode.ASYNC);
             List<IndexedMembership> onDisk =
-                    List.of(new IndexedMembership(1, CoreUnderTest.group(3)), new IndexedMembership(4, later));
+                    List.of(new IndexedMembership(1, RaftCoreFixture.group(3)), new IndexedMembership(4, later));
             one.receive(TWO, append(3, 5, 2, 5, entries(6, 3)));
             one.settle();
 
@@ -483,7 +483,7 @@ class LostEntriesTest {
 
         @Test
         void membershipIsNoLongerInEffectWhenARepairReplacesItsEntry() {
-            CoreUnderTest one = replicaThatLost(3, UNKNOWN);
+            RaftCoreFixture one = replicaThatLost(3, UNKNOWN);
             IndexedMembership founding = one.core.membership().orElseThrow();
             Membership later = founding.membership().withFlush(RaftConfig.FlushMode.ASYNC);
             one.receive(TWO, append(3, 5, 2, 5, entries(6, 3)));
@@ -498,7 +498,7 @@ class LostEntriesTest {
 
         @Test
         void aCandidateThatLearnsOfAnotherMembershipBeginsAnew() {
-            CoreUnderTest one = replicaThatLost(3, TORN);
+            RaftCoreFixture one = replicaThatLost(3, TORN);
             IndexedMembership founding = one.core.membership().orElseThrow();
             Membership later = founding.membership().withFlush(RaftConfig.FlushMode.ASYNC);
             one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
@@ -512,9 +512,9 @@ class LostEntriesTest {
 
         @Test
         void aMembershipThatTheDiskIsStillToDropIsNotTakenOver() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 1, 2, 2);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 2, 2);
             one.receive(TWO, append(3, 3, 1, 3, entries(4, 3)));
-            Membership dropped = CoreUnderTest.group(3).withFlush(RaftConfig.FlushMode.ASYNC);
+            Membership dropped = RaftCoreFixture.group(3).withFlush(RaftConfig.FlushMode.ASYNC);
 
             one.core.repaired(
                     List.of(new TermStart(1, 0)),
@@ -526,7 +526,7 @@ class LostEntriesTest {
         /** The entries after it may have been acknowledged, whatever the term of the lost entry was. */
         @Test
         void snapshotOfALostEntryKeepsTheEntriesAfterIt() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 1, 1, 1, 1, 2);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 1, 1, 1, 2);
             one.core.corrupt(List.of(new LostEntryRange(4, 7, false, false)));
 
             assertThat(one.core.beginInstall(5, 2)).isEqualTo(RaftCore.SnapshotAction.NOT_YET);
@@ -545,7 +545,7 @@ class LostEntriesTest {
         @Test
         @Tag("R26")
         void aSnapshotBehindWhichTheStateHasGoneOnMeanwhileIsOfNoUse() {
-            CoreUnderTest one = followerThatCommittedAllOfFive();
+            RaftCoreFixture one = followerThatCommittedAllOfFive();
             one.core.corrupt(List.of(new LostEntryRange(4, 4, true, false)));
             one.core.needSnapshot(4);
 
@@ -556,7 +556,7 @@ class LostEntriesTest {
 
         @Test
         void aSnapshotIsNoLongerNeededOnceTheEntryThatStoppedTheStateIsRepaired() {
-            CoreUnderTest one = followerThatCommittedAllOfFive();
+            RaftCoreFixture one = followerThatCommittedAllOfFive();
             one.core.corrupt(List.of(new LostEntryRange(4, 4, true, false)));
             one.core.needSnapshot(4);
 
@@ -568,7 +568,7 @@ class LostEntriesTest {
 
         @Test
         void aLostStateStillNeedsASnapshotOnceADamagedEntryIsRepaired() {
-            CoreUnderTest one = followerThatCommittedAllOfFive();
+            RaftCoreFixture one = followerThatCommittedAllOfFive();
             one.core.corrupt(List.of(new LostEntryRange(4, 4, true, false)));
             one.core.needSnapshot(2);
             one.core.needSnapshot(4);
@@ -582,7 +582,7 @@ class LostEntriesTest {
         /** The log on disk is empty already, and the core hears of that while something else becomes durable. */
         @Test
         void entriesAbandonedForASnapshotAreRememberedDuringItsInstallation() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 1, 1, 1, 1, 2);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 1, 1, 1, 2);
             one.core.corrupt(List.of(new LostEntryRange(4, 6, false, false)));
             assertThat(one.core.beginInstall(5, 2)).isEqualTo(RaftCore.SnapshotAction.NOT_YET);
             one.settle();
@@ -601,7 +601,7 @@ class LostEntriesTest {
         /** It was not lost yet when this process started, in an earlier term than that of the lost entries. */
         @Test
         void logEndIsNoLowerThanTheKnownEntriesBeforeTheLostOnes() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 1, 2, 2);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 2, 2);
             one.receive(TWO, append(3, 5, 2, 5, entries(6, 3, 3, 3)));
             one.settle();
             one.receive(TWO, append(3, 8, 3, 8, List.of()));
@@ -618,7 +618,7 @@ class LostEntriesTest {
         /** What is taken for the lost term happens to be right. */
         @Test
         void aSnapshotThatEndsAmongLostEntriesIsFetchedAndTakenOver() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 1, 2, 2, 2, 2);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 2, 2, 2, 2);
             one.core.corrupt(List.of(new LostEntryRange(5, 7, false, false)));
 
             one.receive(TWO, new RaftMessage.SnapshotOffer(3, 6, 2));
@@ -628,8 +628,8 @@ class LostEntriesTest {
             assertThat(one.core.beginInstall(7, 2)).isEqualTo(RaftCore.SnapshotAction.STATE_AND_LOG);
         }
 
-        private static CoreUnderTest followerThatCommittedAllOfFive() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 1, 2, 2);
+        private static RaftCoreFixture followerThatCommittedAllOfFive() {
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 2, 2);
             one.receive(TWO, append(3, 5, 2, 5, List.of()));
             one.settle();
             return one;
@@ -638,7 +638,7 @@ class LostEntriesTest {
         /** The first of two lost files is back; what was taken for the terms of the second is too low. */
         @Test
         void theTermOfALostEntryIsNoLowerThanThatOfWhatIsCommittedInFrontOfIt() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 3, 0, 1, 1, 1, 1, 1, 1);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 3, 0, 1, 1, 1, 1, 1, 1);
             one.core.corrupt(List.of(new LostEntryRange(4, 7, false, false)));
             answerTo(one, append(3, 3, 1, 5, entries(4, 3, 3)));
             List<IndexedMembership> memberships = List.of(one.core.membership().orElseThrow());
@@ -652,7 +652,7 @@ class LostEntriesTest {
         /** An entry of term 1 that follows the lost ones is whole. */
         @Test
         void aLostEntryThatMustHaveBeenOfAnEarlierTermThanTheLeadersIsReplacedAtOnce() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 3, 0, 1, 1, 1, 1, 1, 1);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 3, 0, 1, 1, 1, 1, 1, 1);
             one.core.corrupt(List.of(new LostEntryRange(4, 6, false, false)));
             answerTo(one, append(3, 3, 1, 5, entries(4, 3, 3)));
 
@@ -661,9 +661,9 @@ class LostEntriesTest {
 
         @Test
         void abandonedEntriesAreRememberedAcrossRestarts() {
-            RestoredRaftState whole = CoreUnderTest.restored(3, 3, 0, 1, 1, 2);
-            CoreUnderTest one = new CoreUnderTest(
-                    CoreUnderTest.config(ONE),
+            RestoredRaftState whole = RaftCoreFixture.restored(3, 3, 0, 1, 1, 2);
+            RaftCoreFixture one = new RaftCoreFixture(
+                    RaftCoreFixture.config(ONE),
                     new RestoredRaftState(
                             new HardState(3, Optional.empty(), new LogEnd(2, 5)),
                             whole.configs(),

@@ -1,8 +1,8 @@
 package io.argosy.raft.core;
 
-import static io.argosy.raft.core.CoreUnderTest.ONE;
-import static io.argosy.raft.core.CoreUnderTest.THREE;
-import static io.argosy.raft.core.CoreUnderTest.TWO;
+import static io.argosy.raft.core.RaftCoreFixture.ONE;
+import static io.argosy.raft.core.RaftCoreFixture.THREE;
+import static io.argosy.raft.core.RaftCoreFixture.TWO;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.raft.MembershipChange;
@@ -28,14 +28,14 @@ class MembershipRejectionTextsTest {
 
     @Test
     void aNewLeaderAsksForPatience() {
-        CoreUnderTest one = CoreUnderTest.leaderOfThree();
+        RaftCoreFixture one = RaftCoreFixture.leaderOfThree();
 
         refused(one, new AddLearner(FOURTH), "the leader has not committed anything in its term yet: try again");
     }
 
     @Test
     void aChangeUnderWayIsNamed() {
-        CoreUnderTest one = CoreUnderTest.establishedLeader();
+        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
         one.core.changeMembership(new AddLearner(FOURTH), one.now());
 
         refused(
@@ -46,7 +46,7 @@ class MembershipRejectionTextsTest {
 
     @Test
     void aCopiedStoreIsNoNewReplica() {
-        CoreUnderTest one = CoreUnderTest.establishedLeader();
+        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
         UUID taken = one.core
                 .membership()
                 .orElseThrow()
@@ -71,7 +71,7 @@ class MembershipRejectionTextsTest {
 
     @Test
     void aLearnerThatLagsSaysHowFarItIs() {
-        CoreUnderTest one = CoreUnderTest.establishedLeader();
+        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
         one.core.peerReset(FOUR, 14);
         one.core.changeMembership(new AddLearner(FOURTH), one.now());
         one.settle();
@@ -85,7 +85,7 @@ class MembershipRejectionTextsTest {
 
     @Test
     void aHollowReplicaForbidsWhatCouldLoseTheLastCopy() {
-        CoreUnderTest one = CoreUnderTest.establishedLeader();
+        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
         one.core.setLogRange(1, 1);
         completeFrom(one, TWO, 1);
 
@@ -104,7 +104,7 @@ class MembershipRejectionTextsTest {
 
     @Test
     void aRemovalThatWouldStopTheGroupSaysWhomToStart() {
-        CoreUnderTest one = CoreUnderTest.establishedLeader();
+        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
         one.core.peerUnreachable(THREE);
 
         refused(
@@ -116,7 +116,7 @@ class MembershipRejectionTextsTest {
 
     @Test
     void aTargetThatIsNotFitSaysWhy() {
-        CoreUnderTest one = CoreUnderTest.establishedLeader();
+        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
         one.receive(TWO, new AppendResponse(1, 12, false, one.core.lastIndex(), 0, 0, 0, true));
         one.core.peerUnreachable(THREE);
 
@@ -133,18 +133,18 @@ class MembershipRejectionTextsTest {
 
     @Test
     void oneTransferAtATime() {
-        CoreUnderTest one = CoreUnderTest.establishedLeader();
+        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
         one.core.transferLeadership(Optional.of(TWO), one.now());
 
         notHandedTo(one, THREE, "a leadership transfer to replica 2 is already in progress: try again");
         refused(one, new Remove(THREE), "a leadership transfer is in progress: try again");
     }
 
-    private static void refused(CoreUnderTest one, MembershipChange change, String text) {
+    private static void refused(RaftCoreFixture one, MembershipChange change, String text) {
         refusal(one.core.changeMembership(change, one.now()), text);
     }
 
-    private static void notHandedTo(CoreUnderTest one, ReplicaId to, String text) {
+    private static void notHandedTo(RaftCoreFixture one, ReplicaId to, String text) {
         refusal(one.core.transferLeadership(Optional.of(to), one.now()), text);
     }
 
@@ -155,7 +155,7 @@ class MembershipRejectionTextsTest {
                         refused -> assertThat(refused.why().text()).isEqualTo(text));
     }
 
-    private static void completeFrom(CoreUnderTest one, ReplicaId peer, long index) {
+    private static void completeFrom(RaftCoreFixture one, ReplicaId peer, long index) {
         one.receive(peer, new HeartbeatResponse(one.core.term(), 0, 0, 0, 0, false, index));
     }
 }

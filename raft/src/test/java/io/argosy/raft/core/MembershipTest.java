@@ -1,16 +1,16 @@
 package io.argosy.raft.core;
 
-import static io.argosy.raft.core.CoreUnderTest.ONE;
-import static io.argosy.raft.core.CoreUnderTest.THREE;
-import static io.argosy.raft.core.CoreUnderTest.TWO;
-import static io.argosy.raft.core.CoreUnderTest.append;
-import static io.argosy.raft.core.CoreUnderTest.config;
-import static io.argosy.raft.core.CoreUnderTest.entries;
-import static io.argosy.raft.core.CoreUnderTest.entry;
-import static io.argosy.raft.core.CoreUnderTest.group;
-import static io.argosy.raft.core.CoreUnderTest.preVote;
-import static io.argosy.raft.core.CoreUnderTest.restored;
-import static io.argosy.raft.core.CoreUnderTest.vote;
+import static io.argosy.raft.core.RaftCoreFixture.ONE;
+import static io.argosy.raft.core.RaftCoreFixture.THREE;
+import static io.argosy.raft.core.RaftCoreFixture.TWO;
+import static io.argosy.raft.core.RaftCoreFixture.append;
+import static io.argosy.raft.core.RaftCoreFixture.config;
+import static io.argosy.raft.core.RaftCoreFixture.entries;
+import static io.argosy.raft.core.RaftCoreFixture.entry;
+import static io.argosy.raft.core.RaftCoreFixture.group;
+import static io.argosy.raft.core.RaftCoreFixture.preVote;
+import static io.argosy.raft.core.RaftCoreFixture.restored;
+import static io.argosy.raft.core.RaftCoreFixture.vote;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.raft.EntryType;
@@ -56,8 +56,8 @@ class MembershipTest {
             new RaftMember(FOUR, new UUID(7, 4), "host:4", "", RaftMember.PRIORITY_DEFAULT);
 
     /** Leader of three with replica 4 as a learner that has everything; nothing is under way. */
-    private static CoreUnderTest leaderWithLearner() {
-        CoreUnderTest one = CoreUnderTest.establishedLeader();
+    private static RaftCoreFixture leaderWithLearner() {
+        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
         one.core.peerReset(FOUR, 14);
         change(one, new AddLearner(FOURTH));
         one.settle();
@@ -66,20 +66,20 @@ class MembershipTest {
         return one;
     }
 
-    private static void everybodyHasEverything(CoreUnderTest one) {
+    private static void everybodyHasEverything(RaftCoreFixture one) {
         for (PeerStatus peer : one.core.peers()) {
             one.accept(peer.id(), 10 + peer.id().value(), one.core.lastIndex());
         }
         one.settle();
     }
 
-    private static long change(CoreUnderTest one, MembershipChange change) {
+    private static long change(RaftCoreFixture one, MembershipChange change) {
         RaftAdminDecision decision = one.core.changeMembership(change, one.now());
         assertThat(decision).isInstanceOf(RaftAdminDecision.Appended.class);
         return ((RaftAdminDecision.Appended) decision).index();
     }
 
-    private static Reason refusal(CoreUnderTest one, MembershipChange change) {
+    private static Reason refusal(RaftCoreFixture one, MembershipChange change) {
         long last = one.core.lastIndex();
         RaftAdminDecision decision = one.core.changeMembership(change, one.now());
         assertThat(decision).isInstanceOf(RaftAdminDecision.Rejected.class);
@@ -87,11 +87,11 @@ class MembershipTest {
         return ((RaftAdminDecision.Rejected) decision).why().reason();
     }
 
-    private static RaftAdminDecision judged(CoreUnderTest one, MembershipChange change) {
+    private static RaftAdminDecision judged(RaftCoreFixture one, MembershipChange change) {
         return one.core.validate(change, one.now());
     }
 
-    private static Reason judgedRefusal(CoreUnderTest one, MembershipChange change) {
+    private static Reason judgedRefusal(RaftCoreFixture one, MembershipChange change) {
         RaftAdminDecision decision = judged(one, change);
         assertThat(decision).isInstanceOf(RaftAdminDecision.Rejected.class);
         return ((RaftAdminDecision.Rejected) decision).why().reason();
@@ -101,22 +101,22 @@ class MembershipTest {
         return LogEntry.of(index, term, EntryType.CONFIG, membership.encode());
     }
 
-    private static Membership inForce(CoreUnderTest one) {
+    private static Membership inForce(RaftCoreFixture one) {
         return one.core.membership().orElseThrow().membership();
     }
 
     /** From now on bodies from entry 1 on are needed. */
-    private static void allComplete(CoreUnderTest one) {
+    private static void allComplete(RaftCoreFixture one) {
         one.core.setLogRange(1, 1);
         List.of(TWO, THREE, FOUR).forEach(peer -> completeFrom(one, peer, 1));
     }
 
-    private static void completeFrom(CoreUnderTest one, ReplicaId peer, long index) {
+    private static void completeFrom(RaftCoreFixture one, ReplicaId peer, long index) {
         one.receive(peer, new HeartbeatResponse(one.core.term(), 0, 0, 0, 0, false, index));
     }
 
     /** Time passes, and the other voters hear of it. */
-    private static void tickAndAnswer(CoreUnderTest one, long millis, long completeFrom) {
+    private static void tickAndAnswer(RaftCoreFixture one, long millis, long completeFrom) {
         for (long i = 0; i < millis; i += 10) {
             one.tickFor(10);
             one.settle();
@@ -132,7 +132,7 @@ class MembershipTest {
         @Test
         @Tag("R49")
         void nothingChangesBeforeAnEntryOfTheTermIsCommitted() {
-            CoreUnderTest one = CoreUnderTest.leaderOfThree();
+            RaftCoreFixture one = RaftCoreFixture.leaderOfThree();
             one.core.peerReset(FOUR, 14);
 
             assertThat(refusal(one, new AddLearner(FOURTH))).isEqualTo(Reason.TERM_NOT_OPEN);
@@ -146,7 +146,7 @@ class MembershipTest {
         @Test
         @Tag("R50")
         void oneChangeAtATime() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             change(one, new AddLearner(FOURTH));
 
             assertThat(refusal(one, new Remove(FOUR))).isEqualTo(Reason.CHANGE_UNDER_WAY);
@@ -160,8 +160,8 @@ class MembershipTest {
         @Test
         @Tag("R50")
         void membershipIsInForceOnceAppended() {
-            CoreUnderTest leader = CoreUnderTest.establishedLeader();
-            CoreUnderTest follower = CoreUnderTest.of(TWO, 3, 1, 0, 1);
+            RaftCoreFixture leader = RaftCoreFixture.establishedLeader();
+            RaftCoreFixture follower = RaftCoreFixture.of(TWO, 3, 1, 0, 1);
 
             long index = change(leader, new AddLearner(FOURTH));
             assertThat(leader.take().membership().orElseThrow().index()).isEqualTo(index);
@@ -181,7 +181,7 @@ class MembershipTest {
         void truncationUndoesAMembership() {
             Membership four = group(3).withLearner(FOURTH);
             RestoredRaftState three = restored(3, 2, 0, 2, 2);
-            CoreUnderTest one = new CoreUnderTest(
+            RaftCoreFixture one = new RaftCoreFixture(
                     config(ONE),
                     new RestoredRaftState(
                             three.hardState(),
@@ -204,7 +204,7 @@ class MembershipTest {
         void truncationOfTwoMembershipsGoesBackBehindBoth() {
             Membership four = group(3).withLearner(FOURTH);
             Membership five = four.withLearner(new RaftMember(new ReplicaId(5), new UUID(7, 5)));
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 1, 0, 1);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
             one.receive(TWO, append(1, 2, 1, 0, List.of(configEntry(3, 1, four), configEntry(4, 1, five))));
             one.settle();
 
@@ -217,7 +217,7 @@ class MembershipTest {
         @Test
         @Tag("R37")
         void idOfARemovedReplicaIsNeverGivenAgain() {
-            CoreUnderTest one = leaderWithLearner();
+            RaftCoreFixture one = leaderWithLearner();
             change(one, new Remove(FOUR));
             one.settle();
             everybodyHasEverything(one);
@@ -231,7 +231,7 @@ class MembershipTest {
         @Test
         @Tag("R36")
         void idOrStoreOfAMemberIsNotGivenToAnother() {
-            CoreUnderTest one = leaderWithLearner();
+            RaftCoreFixture one = leaderWithLearner();
 
             assertThat(refusal(one, new AddLearner(new RaftMember(TWO, new UUID(9, 9)))))
                     .isEqualTo(Reason.ID_TAKEN);
@@ -241,7 +241,7 @@ class MembershipTest {
 
         @Test
         void onlyMembersArePromotedRemovedAndPrioritised() {
-            CoreUnderTest one = leaderWithLearner();
+            RaftCoreFixture one = leaderWithLearner();
             ReplicaId nobody = new ReplicaId(9);
 
             assertThat(refusal(one, new Promote(nobody))).isEqualTo(Reason.UNKNOWN_REPLICA);
@@ -252,7 +252,7 @@ class MembershipTest {
 
         @Test
         void followerSaysWhoLeads() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4).following(4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
 
             assertThat(one.core.changeMembership(new AddLearner(FOURTH), one.now()))
                     .isEqualTo(new RaftAdminDecision.NotLeader(Optional.of(TWO)));
@@ -260,7 +260,7 @@ class MembershipTest {
 
         @Test
         void lastVoterStays() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 1, 0, 0);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 1, 0, 0);
             one.tickUntil(RaftRole.CANDIDATE, 700);
             one.settle();
 
@@ -270,7 +270,7 @@ class MembershipTest {
         /** Of {1, 2, 3} without 3 that answers, 2 can't be removed: {1, 3} could not even commit the removal. */
         @Test
         void removalThatLeavesNoMajorityWhichAnswersIsRefused() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             one.core.peerUnreachable(THREE);
 
             assertThat(refusal(one, new Remove(TWO))).isEqualTo(Reason.QUORUM_AT_RISK);
@@ -281,7 +281,7 @@ class MembershipTest {
         /** D2: what a hollow voter lacks, the removed one may have had alone. */
         @Test
         void noReplicaIsRemovedWhileAnotherVoterIsBackfilling() {
-            CoreUnderTest one = leaderWithLearner();
+            RaftCoreFixture one = leaderWithLearner();
             allComplete(one);
             completeFrom(one, THREE, 2);
 
@@ -301,7 +301,7 @@ class MembershipTest {
                     List.of(new TermStart(2, 4)),
                     6,
                     true);
-            CoreUnderTest one = new CoreUnderTest(config(ONE), trimmed);
+            RaftCoreFixture one = new RaftCoreFixture(config(ONE), trimmed);
             one.core.peerReset(TWO, 12);
             one.core.peerReset(THREE, 13);
             one.elect(TWO);
@@ -318,7 +318,7 @@ class MembershipTest {
         /** D2: nor by a hollow leader, which may remove only itself. */
         @Test
         void backfillingLeaderRemovesNoOtherReplica() {
-            CoreUnderTest one = leaderWithLearner();
+            RaftCoreFixture one = leaderWithLearner();
             allComplete(one);
             one.core.setLogRange(2, 1);
 
@@ -330,7 +330,7 @@ class MembershipTest {
         /** A question whether a removal is allowed begins none, neither of another replica nor of the leader. */
         @Test
         void dryRunChangesNothing() {
-            CoreUnderTest one = leaderWithLearner();
+            RaftCoreFixture one = leaderWithLearner();
             allComplete(one);
             long last = one.core.lastIndex();
             long term = one.core.term();
@@ -354,7 +354,7 @@ class MembershipTest {
         /** The leader that is to be removed does not count among those that would be left. */
         @Test
         void removalOfTheLeaderIsJudgedAsByAnother() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             one.core.setLogRange(1, 1);
             completeFrom(one, TWO, 1);
             assertThat(judgedRefusal(one, new Remove(ONE))).isEqualTo(Reason.NOT_HEARD_YET);
@@ -369,7 +369,7 @@ class MembershipTest {
 
         @Test
         void onlyTheLeaderJudges() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 1, 0, 1);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
             one.receive(TWO, append(1, 1, 0, 1, entries(2, 1)));
             one.settle();
 
@@ -379,7 +379,7 @@ class MembershipTest {
         /** A new leader doesn't know what the others hold until they have told it. */
         @Test
         void noReplicaIsRemovedBeforeTheOthersHaveReportedTheirLogs() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             one.core.setLogRange(1, 1);
             completeFrom(one, TWO, 1);
 
@@ -392,7 +392,7 @@ class MembershipTest {
         /** Entries that every replica has trimmed are needed by none. */
         @Test
         void replicaThatLacksOnlyTrimmedEntriesIsComplete() {
-            CoreUnderTest one = leaderWithLearner();
+            RaftCoreFixture one = leaderWithLearner();
             allComplete(one);
             completeFrom(one, THREE, 2);
 
@@ -422,7 +422,7 @@ class MembershipTest {
         @Test
         @Tag("R51")
         void learnerCountsForNoMajority() {
-            CoreUnderTest one = leaderWithLearner();
+            RaftCoreFixture one = leaderWithLearner();
 
             one.propose(10);
             one.settle();
@@ -436,7 +436,7 @@ class MembershipTest {
         /** Check-quorum: a learner's answers don't keep a leader without voters alive. */
         @Test
         void learnersAnswersAreNoMajority() {
-            CoreUnderTest one = leaderWithLearner();
+            RaftCoreFixture one = leaderWithLearner();
 
             for (int i = 0; i < 70; i++) {
                 one.tickFor(10);
@@ -449,7 +449,7 @@ class MembershipTest {
         /** R44, R51. */
         @Test
         void learnersAnswerConfirmsNoRead() {
-            CoreUnderTest one = leaderWithLearner();
+            RaftCoreFixture one = leaderWithLearner();
             one.core.requestRead(5);
             one.take();
             long round = one.lastTo(FOUR, Heartbeat.class).readRound();
@@ -465,7 +465,7 @@ class MembershipTest {
 
         @Test
         void newLearnerGetsTheLog() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             one.core.peerReset(FOUR, 14);
 
             change(one, new AddLearner(FOURTH));
@@ -478,7 +478,7 @@ class MembershipTest {
         @Test
         @Tag("R53")
         void learnerNeverCampaigns() {
-            CoreUnderTest four = new CoreUnderTest(config(FOUR), restored(3, 1, 0, 1));
+            RaftCoreFixture four = new RaftCoreFixture(config(FOUR), restored(3, 1, 0, 1));
             four.receive(ONE, append(1, 2, 1, 2, List.of(configEntry(3, 1, group(3).withLearner(FOURTH)))));
             four.settle();
             four.sent.clear();
@@ -496,7 +496,7 @@ class MembershipTest {
         /** Entry 1, which is older than itself, doesn't name a replica that was added; it follows all the same. */
         @Test
         void replicaThatIsNotNamedYetFollowsAndAcknowledges() {
-            CoreUnderTest four = new CoreUnderTest(config(FOUR), restored(3, 0, 0));
+            RaftCoreFixture four = new RaftCoreFixture(config(FOUR), restored(3, 0, 0));
 
             four.receive(ONE, append(1, 1, 0, 1, entries(2, 1)));
             four.settle();
@@ -508,7 +508,7 @@ class MembershipTest {
         /** It was promoted in an entry that it lacks. The candidate knows that its vote counts (thesis 4.1). */
         @Test
         void replicaThatDoesNotKnowItIsAVoterVotes() {
-            CoreUnderTest four = new CoreUnderTest(config(FOUR), restored(3, 1, 0, 1));
+            RaftCoreFixture four = new RaftCoreFixture(config(FOUR), restored(3, 1, 0, 1));
 
             four.receive(TWO, vote(2, 3, 1));
             four.settle();
@@ -519,7 +519,7 @@ class MembershipTest {
         /** The reverse: a leader and a candidate that joined by an entry which this log lacks. */
         @Test
         void followerFollowsAndVotesForWhomItDoesNotKnowYet() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 1, 0, 1);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
 
             one.receive(FOUR, vote(2, 3, 1));
             one.settle();
@@ -534,7 +534,7 @@ class MembershipTest {
         /** R51. */
         @Test
         void learnerThatLagsIsNotPromoted() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             one.core.peerReset(FOUR, 14);
             change(one, new AddLearner(FOURTH));
             one.settle();
@@ -552,7 +552,7 @@ class MembershipTest {
         @Test
         @Tag("R51")
         void learnerThatLacksMoreThanAThousandEntriesIsNotPromoted() {
-            CoreUnderTest one = leaderWithLearner();
+            RaftCoreFixture one = leaderWithLearner();
             for (int i = 0; i < 1_001; i++) {
                 one.propose(0);
             }
@@ -569,7 +569,7 @@ class MembershipTest {
         @Test
         @Tag("R51")
         void learnerThatStandsStillIsNotPromoted() {
-            CoreUnderTest one = leaderWithLearner();
+            RaftCoreFixture one = leaderWithLearner();
             one.propose(10);
             for (int i = 0; i < 300; i++) {
                 one.tickFor(10);
@@ -584,7 +584,7 @@ class MembershipTest {
         /** What operators see is what the rules go by. */
         @Test
         void statusTellsWhoIsSilentAndForHowLong() {
-            CoreUnderTest one = leaderWithLearner();
+            RaftCoreFixture one = leaderWithLearner();
             assertThat(one.core.peers()).noneMatch(PeerStatus::silent);
 
             tickAndAnswer(one, 1_000, 1);
@@ -611,7 +611,7 @@ class MembershipTest {
         /** A leader can't know how long a replica was silent before this leader was elected. */
         @Test
         void statusTellsWhoNeverAnsweredThisLeader() {
-            CoreUnderTest one = CoreUnderTest.leaderOfThree();
+            RaftCoreFixture one = RaftCoreFixture.leaderOfThree();
             one.settle();
             one.accept(TWO, 12, one.core.lastIndex());
 
@@ -626,7 +626,7 @@ class MembershipTest {
 
         @Test
         void learnerThatIsSilentOrHollowIsNotPromoted() {
-            CoreUnderTest one = leaderWithLearner();
+            RaftCoreFixture one = leaderWithLearner();
 
             allComplete(one);
             completeFrom(one, FOUR, 2);
@@ -638,7 +638,7 @@ class MembershipTest {
 
         @Test
         void promotedReplicaCounts() {
-            CoreUnderTest one = leaderWithLearner();
+            RaftCoreFixture one = leaderWithLearner();
 
             long index = change(one, new Promote(FOUR));
             one.settle();
@@ -657,7 +657,7 @@ class MembershipTest {
         @Test
         @Tag("R46")
         void waitingReadsAreJudgedAgainWhenTheQuorumShrinks() {
-            CoreUnderTest one = leaderWithLearner();
+            RaftCoreFixture one = leaderWithLearner();
             change(one, new Promote(FOUR));
             one.settle();
             everybodyHasEverything(one);
@@ -677,7 +677,7 @@ class MembershipTest {
         @Test
         @Tag("R52")
         void removedLeaderCommitsWithoutItselfThenHandsOverAndLeaves() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
 
             long index = change(one, new Remove(ONE));
             one.settle();
@@ -709,7 +709,7 @@ class MembershipTest {
                     restored(2, 1, 0, 1, 1).terms(),
                     2,
                     true);
-            CoreUnderTest one = new CoreUnderTest(config(ONE), state);
+            RaftCoreFixture one = new RaftCoreFixture(config(ONE), state);
             one.core.peerReset(TWO, 12);
 
             one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
@@ -742,7 +742,7 @@ class MembershipTest {
                     restored(2, 1, 0, 1, 1, 1, 1).terms(),
                     applied,
                     true);
-            CoreUnderTest one = new CoreUnderTest(config(ONE), state);
+            RaftCoreFixture one = new RaftCoreFixture(config(ONE), state);
             one.core.peerReset(TWO, 12);
 
             one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
@@ -758,7 +758,7 @@ class MembershipTest {
         /** The leader could not commit entries that follow its own removal. */
         @Test
         void leaderThatRemovesItselfTakesNoProposals() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             change(one, new Remove(ONE));
 
             assertThat(one.propose(10)).isInstanceOf(ProposalDecision.NotLeader.class);
@@ -767,8 +767,8 @@ class MembershipTest {
         /** R12: it still gets the news of its removal, then nothing; it is no voter any more, so it stays quiet. */
         @Test
         void removedReplicaHearsOfItAndNeverCampaigns() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
-            CoreUnderTest three = CoreUnderTest.of(THREE, 3, 1, 0, 1);
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+            RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 1, 0, 1);
 
             long index = change(one, new Remove(THREE));
             one.settle();
@@ -799,7 +799,7 @@ class MembershipTest {
         /** R12: one that missed its removal asks on, and is told. */
         @Test
         void replicaWhoseRemovalIsCommittedGetsNoVote() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 1, 0, 1);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
             one.receive(TWO, append(1, 2, 1, 3, List.of(configEntry(3, 1, group(3).without(THREE)))));
             one.settle();
             one.tickFor(290);
@@ -818,7 +818,7 @@ class MembershipTest {
         /** Until the removal is committed it may be undone, and then the group may need this very candidate. */
         @Test
         void replicaWhoseRemovalIsNotCommittedMayStillGetAVote() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 1, 0, 1);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
             one.receive(TWO, append(1, 2, 1, 0, List.of(configEntry(3, 1, group(3).without(THREE)))));
             one.settle();
             one.sleepFor(100);
@@ -833,7 +833,7 @@ class MembershipTest {
 
         @Test
         void candidateAsksVotersOnly() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 1, 0, 1);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
             one.receive(TWO, append(1, 2, 1, 3, List.of(configEntry(3, 1, group(3).withLearner(FOURTH)))));
             one.settle();
             one.sent.clear();
@@ -861,7 +861,7 @@ class MembershipTest {
                 restored(3, 1, 0, 1).terms(),
                 1,
                 true);
-        CoreUnderTest two = new CoreUnderTest(config(TWO), state);
+        RaftCoreFixture two = new RaftCoreFixture(config(TWO), state);
         two.core.peerReset(THREE, 13);
         two.core.peerReset(FOUR, 14);
         two.elect(THREE, FOUR);
@@ -889,7 +889,7 @@ class MembershipTest {
     @Tag("R13")
     class Transfers {
 
-        private Reason refusal(CoreUnderTest one, ReplicaId target) {
+        private Reason refusal(RaftCoreFixture one, ReplicaId target) {
             RaftAdminDecision decision = one.core.transferLeadership(Optional.of(target), one.now());
             assertThat(decision).isInstanceOf(RaftAdminDecision.Rejected.class);
             assertThat(one.core.transferTarget()).isEmpty();
@@ -898,7 +898,7 @@ class MembershipTest {
 
         @Test
         void targetThatHasEverythingIsAskedAtOnce() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
 
             assertThat(one.core.transferLeadership(Optional.of(THREE), one.now()))
                     .isEqualTo(new RaftAdminDecision.TransferStarted(THREE));
@@ -911,7 +911,7 @@ class MembershipTest {
         /** R13: asked too early it would lose the election, and the group its leader. */
         @Test
         void targetIsAskedOnceItHasTheWholeLog() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             one.propose(10);
             one.core.transferLeadership(Optional.of(TWO), one.now());
             one.settle();
@@ -927,7 +927,7 @@ class MembershipTest {
         /** R13. */
         @Test
         void leaderTakesNoProposalsMeanwhileAndGoesOnAfterTheDeadline() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             one.core.transferLeadership(Optional.of(TWO), one.now());
             assertThat(one.propose(10)).isEqualTo(new ProposalDecision.NotLeader(Optional.empty()));
             one.tickFor(200);
@@ -945,7 +945,7 @@ class MembershipTest {
         /** The request may be lost. */
         @Test
         void targetIsAskedAgainWithEachHeartbeat() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             one.core.transferLeadership(Optional.of(TWO), one.now());
             one.tickFor(120);
 
@@ -954,7 +954,7 @@ class MembershipTest {
 
         @Test
         void leaderVotesForItsTarget() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             one.core.transferLeadership(Optional.of(TWO), one.now());
 
             one.receive(TWO, new VoteRequest(2, one.core.lastIndex(), 1, false, true, false, false));
@@ -968,7 +968,7 @@ class MembershipTest {
         /** R13: a target that can't begin at once would leave the group without a leader. */
         @Test
         void unfitTargetIsRefused() {
-            CoreUnderTest one = leaderWithLearner();
+            RaftCoreFixture one = leaderWithLearner();
 
             assertThat(refusal(one, FOUR)).isEqualTo(Reason.NOT_A_VOTER);
             assertThat(refusal(one, ONE)).isEqualTo(Reason.ALREADY_LEADER);
@@ -990,7 +990,7 @@ class MembershipTest {
         /** R13: it has the log, but would not serve before its state machine has caught up. */
         @Test
         void targetThatLagsInApplyingIsRefused() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             for (int i = 0; i < 10_001; i++) {
                 one.propose(0);
             }
@@ -1009,7 +1009,7 @@ class MembershipTest {
 
         @Test
         void nothingChangesWhileLeadershipIsHandedOver() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             one.core.transferLeadership(Optional.of(TWO), one.now());
 
             assertThat(MembershipTest.refusal(one, new AddLearner(FOURTH))).isEqualTo(Reason.TRANSFER_UNDER_WAY);
@@ -1020,7 +1020,7 @@ class MembershipTest {
 
         @Test
         void withoutATargetTheFittestIsChosen() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             one.propose(10);
             one.settle();
             one.accept(THREE, 13, one.core.lastIndex());
@@ -1031,7 +1031,7 @@ class MembershipTest {
 
         @Test
         void withoutATargetPriorityComesFirst() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             change(one, new SetPriority(TWO, 101));
             one.settle();
             one.accept(THREE, 13, one.core.lastIndex());
@@ -1045,7 +1045,7 @@ class MembershipTest {
     @Nested
     class Hollow {
 
-        private static VoteRequest preVoteOf(CoreUnderTest hollow) {
+        private static VoteRequest preVoteOf(RaftCoreFixture hollow) {
             hollow.core.setLogRange(2, 1);
             hollow.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             return hollow.lastTo(THREE, VoteRequest.class);
@@ -1053,8 +1053,8 @@ class MembershipTest {
 
         @Test
         void completeVoterCampaignsInsteadOfABackfillingVoter() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 1, 0, 1);
-            CoreUnderTest three = CoreUnderTest.of(THREE, 3, 1, 0, 1);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
+            RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 1, 0, 1);
             three.core.setLogRange(1, 1);
             VoteRequest request = preVoteOf(one);
 
@@ -1068,13 +1068,13 @@ class MembershipTest {
 
         @Test
         void voterThatIsHollowItselfOrHasLessGrants() {
-            VoteRequest request = preVoteOf(CoreUnderTest.of(ONE, 3, 1, 0, 1, 1));
-            CoreUnderTest shorter = CoreUnderTest.of(THREE, 3, 1, 0, 1);
+            VoteRequest request = preVoteOf(RaftCoreFixture.of(ONE, 3, 1, 0, 1, 1));
+            RaftCoreFixture shorter = RaftCoreFixture.of(THREE, 3, 1, 0, 1);
             shorter.core.setLogRange(1, 1);
-            CoreUnderTest hollow = CoreUnderTest.of(THREE, 3, 1, 0, 1, 1);
+            RaftCoreFixture hollow = RaftCoreFixture.of(THREE, 3, 1, 0, 1, 1);
             hollow.core.setLogRange(2, 1);
 
-            for (CoreUnderTest voter : List.of(shorter, hollow)) {
+            for (RaftCoreFixture voter : List.of(shorter, hollow)) {
                 voter.receive(ONE, request);
                 voter.settle();
 
@@ -1085,7 +1085,7 @@ class MembershipTest {
         /** R10: the complete one may not reach a majority. */
         @Test
         void hollowVoterStopsAskingOthersToGoFirst() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 1, 0, 1);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
             preVoteOf(one);
 
             one.tickFor(2_000);
@@ -1095,7 +1095,7 @@ class MembershipTest {
 
         @Test
         void backfillingLeaderTransfersLeadershipToACompleteVoter() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             one.core.setLogRange(2, 1);
 
             tickAndAnswer(one, 1_500, 1);
@@ -1109,7 +1109,7 @@ class MembershipTest {
 
         @Test
         void leadershipGoesToTheHighestPriorityOnceItHasCaughtUp() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             change(one, new SetPriority(THREE, 101));
             one.settle();
             one.accept(TWO, 12, one.core.lastIndex());
@@ -1128,7 +1128,7 @@ class MembershipTest {
 
         @Test
         void leadershipStaysWherePrioritiesAreEqual() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
 
             tickAndAnswer(one, 5_000, 1);
 
@@ -1136,8 +1136,8 @@ class MembershipTest {
             assertThat(one.sentTo(THREE, TimeoutNow.class)).isEmpty();
         }
 
-        private static CoreUnderTest follower(Membership membership) {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 1, 0, 1);
+        private static RaftCoreFixture follower(Membership membership) {
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
             one.receive(TWO, append(1, 2, 1, 3, List.of(configEntry(3, 1, membership))));
             one.settle();
             one.sent.clear();
@@ -1147,7 +1147,7 @@ class MembershipTest {
         /** One election timeout more, and not a veto: then it campaigns. */
         @Test
         void lowerPriorityWaitsAnElectionTimeoutMore() {
-            CoreUnderTest one = follower(group(3).withPriority(THREE, 101));
+            RaftCoreFixture one = follower(group(3).withPriority(THREE, 101));
             one.receive(TWO, new Heartbeat(1, 3, 0, 0));
             one.take();
             one.sent.clear();
@@ -1161,7 +1161,7 @@ class MembershipTest {
         /** The priority of the silent leader delays no other replica. */
         @Test
         void priorityOfTheSilentLeaderDoesNotCount() {
-            CoreUnderTest one = follower(group(3).withPriority(TWO, 101));
+            RaftCoreFixture one = follower(group(3).withPriority(TWO, 101));
             one.receive(TWO, new Heartbeat(1, 3, 0, 0));
 
             one.tickUntil(RaftRole.PRE_CANDIDATE, 600);
@@ -1170,8 +1170,8 @@ class MembershipTest {
         /** The forget-leader fast path goes by priority, then by id. */
         @Test
         void survivorWithTheHighestPriorityAsksFirst() {
-            CoreUnderTest behind = follower(group(3).withPriority(THREE, 101));
-            CoreUnderTest ahead = follower(group(3).withPriority(ONE, 101));
+            RaftCoreFixture behind = follower(group(3).withPriority(THREE, 101));
+            RaftCoreFixture ahead = follower(group(3).withPriority(ONE, 101));
 
             behind.core.peerLost(TWO, behind.now());
             ahead.core.peerLost(TWO, ahead.now());

@@ -1,11 +1,11 @@
 package io.argosy.raft.core;
 
-import static io.argosy.raft.core.CoreUnderTest.ONE;
-import static io.argosy.raft.core.CoreUnderTest.THREE;
-import static io.argosy.raft.core.CoreUnderTest.TWO;
-import static io.argosy.raft.core.CoreUnderTest.append;
-import static io.argosy.raft.core.CoreUnderTest.entries;
-import static io.argosy.raft.core.CoreUnderTest.vote;
+import static io.argosy.raft.core.RaftCoreFixture.ONE;
+import static io.argosy.raft.core.RaftCoreFixture.THREE;
+import static io.argosy.raft.core.RaftCoreFixture.TWO;
+import static io.argosy.raft.core.RaftCoreFixture.append;
+import static io.argosy.raft.core.RaftCoreFixture.entries;
+import static io.argosy.raft.core.RaftCoreFixture.vote;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.raft.RaftRole;
@@ -25,14 +25,14 @@ import org.junit.jupiter.api.Test;
 class OldCopyTest {
 
     /** Entries 1 and 2 are in the copy. Replica 2 leads term 3 and has heard of entry 5 from this one. */
-    private static CoreUnderTest toldOfItsLoss() {
-        CoreUnderTest one = CoreUnderTest.of(ONE, 3, 1, 0, 1);
+    private static RaftCoreFixture toldOfItsLoss() {
+        RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
         one.receive(TWO, new AppendRequest(3, 5, 3, 5, 77, List.of(), true));
         one.settle();
         return one;
     }
 
-    private static VoteRejection refusalOf(CoreUnderTest one, long term, long lastIndex, long lastTerm) {
+    private static VoteRejection refusalOf(RaftCoreFixture one, long term, long lastIndex, long lastTerm) {
         one.receive(THREE, vote(term, lastIndex, lastTerm));
         one.settle();
         return one.lastTo(THREE, VoteResponse.class).rejection();
@@ -40,7 +40,7 @@ class OldCopyTest {
 
     @Test
     void leaderSaysWhatWasAcknowledgedToIt() {
-        CoreUnderTest one = CoreUnderTest.establishedLeader();
+        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
         one.propose(10);
         one.take();
         assertThat(one.lastTo(TWO, AppendRequest.class).acknowledged()).isTrue();
@@ -59,7 +59,7 @@ class OldCopyTest {
     @Test
     @Tag("R18")
     void heartbeatCommitsNothingThatThisLeaderDidNotVerify() {
-        CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 2, 2);
+        RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 2, 2);
         one.receive(THREE, append(2, 4, 2, 2, List.of()));
         one.receive(TWO, new Heartbeat(3, 5, 0, 77));
         one.settle();
@@ -76,7 +76,7 @@ class OldCopyTest {
 
     @Test
     void candidateThatLacksAcknowledgedEntriesGetsNoVote() {
-        CoreUnderTest one = toldOfItsLoss();
+        RaftCoreFixture one = toldOfItsLoss();
         one.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
 
         assertThat(refusalOf(one, 4, 4, 3)).isEqualTo(VoteRejection.LOG_BEHIND);
@@ -85,7 +85,7 @@ class OldCopyTest {
 
     @Test
     void voteOfTheLeadersTermIsTheLeaders() {
-        CoreUnderTest one = toldOfItsLoss();
+        RaftCoreFixture one = toldOfItsLoss();
         one.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
 
         assertThat(refusalOf(one, 3, 9, 3)).isEqualTo(VoteRejection.ALREADY_VOTED);
@@ -93,7 +93,7 @@ class OldCopyTest {
 
     @Test
     void leaderHearsOfTheLossOnceItIsRememberedHere() {
-        CoreUnderTest one = CoreUnderTest.of(ONE, 3, 3, 0, 1).following(3);
+        RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 3, 0, 1).following(3);
 
         one.receive(TWO, new AppendRequest(3, 5, 3, 5, 77, List.of(), true));
         one.take();
@@ -106,7 +106,7 @@ class OldCopyTest {
 
     @Test
     void replicaIsAsBeforeOnceItHasTheEntriesAgain() {
-        CoreUnderTest one = toldOfItsLoss();
+        RaftCoreFixture one = toldOfItsLoss();
 
         one.receive(TWO, append(3, 2, 1, 5, entries(3, 3, 3, 3)));
         one.settle();
@@ -118,7 +118,7 @@ class OldCopyTest {
 
     @Test
     void whoJustLagsHasLostNothing() {
-        CoreUnderTest one = CoreUnderTest.of(ONE, 3, 3, 0, 1).following(3);
+        RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 3, 0, 1).following(3);
 
         one.receive(TWO, append(3, 5, 3, 5, List.of()));
         one.settle();

@@ -1,17 +1,17 @@
 package io.argosy.raft.core;
 
-import static io.argosy.raft.core.CoreUnderTest.MILLI;
-import static io.argosy.raft.core.CoreUnderTest.ONE;
-import static io.argosy.raft.core.CoreUnderTest.THREE;
-import static io.argosy.raft.core.CoreUnderTest.TWO;
-import static io.argosy.raft.core.CoreUnderTest.append;
-import static io.argosy.raft.core.CoreUnderTest.config;
-import static io.argosy.raft.core.CoreUnderTest.entries;
-import static io.argosy.raft.core.CoreUnderTest.entry;
-import static io.argosy.raft.core.CoreUnderTest.group;
-import static io.argosy.raft.core.CoreUnderTest.preVote;
-import static io.argosy.raft.core.CoreUnderTest.restored;
-import static io.argosy.raft.core.CoreUnderTest.vote;
+import static io.argosy.raft.core.RaftCoreFixture.MILLI;
+import static io.argosy.raft.core.RaftCoreFixture.ONE;
+import static io.argosy.raft.core.RaftCoreFixture.THREE;
+import static io.argosy.raft.core.RaftCoreFixture.TWO;
+import static io.argosy.raft.core.RaftCoreFixture.append;
+import static io.argosy.raft.core.RaftCoreFixture.config;
+import static io.argosy.raft.core.RaftCoreFixture.entries;
+import static io.argosy.raft.core.RaftCoreFixture.entry;
+import static io.argosy.raft.core.RaftCoreFixture.group;
+import static io.argosy.raft.core.RaftCoreFixture.preVote;
+import static io.argosy.raft.core.RaftCoreFixture.restored;
+import static io.argosy.raft.core.RaftCoreFixture.vote;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -53,7 +53,7 @@ class RaftPaperTest {
 
         @Test
         void silenceOfAnElectionTimeoutStartsAPreVoteThatChangesNoTerm() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
 
             one.tickFor(290);
             assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
@@ -68,7 +68,7 @@ class RaftPaperTest {
         @Test
         @Tag("R1")
         void voteRequestsLeaveOnlyOnceTheOwnVoteIsDurable() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
             one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             one.sent.clear();
 
@@ -84,7 +84,7 @@ class RaftPaperTest {
         /** R1: the own vote, too, counts only once it is durable. */
         @Test
         void candidateDoesNotLeadBeforeItsOwnVoteIsDurable() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 1, 0, 0);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 1, 0, 0);
 
             one.tickUntil(RaftRole.CANDIDATE, 700);
             assertThat(one.pending).hasSize(1);
@@ -96,7 +96,7 @@ class RaftPaperTest {
         /** R1. */
         @Test
         void voteGrantLeavesOnlyOnceItIsDurable() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
 
             one.receive(TWO, vote(5, 2, 4));
             one.take();
@@ -110,7 +110,7 @@ class RaftPaperTest {
         /** R1: docs/internals/raft-rules.md, 7. */
         @Test
         void refusalWithANewlyAdoptedTermWaitsForTheDisk() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
 
             one.receive(TWO, vote(9, 1, 0));
             one.take();
@@ -122,7 +122,7 @@ class RaftPaperTest {
 
         @Test
         void secondCandidateOfATermIsRefused() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
             one.receive(TWO, vote(5, 2, 4));
             one.settle();
 
@@ -137,7 +137,7 @@ class RaftPaperTest {
         @Test
         @Tag("R6")
         void sameCandidateIsGrantedAgain() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
             one.receive(TWO, vote(5, 2, 4));
             one.settle();
 
@@ -151,7 +151,7 @@ class RaftPaperTest {
         @Test
         @Tag("R6")
         void candidateAsksAgainWhoHasNotAnswered() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
             one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             one.receive(THREE, new VoteResponse(4, false, true, VoteRejection.LEADER_ALIVE));
             one.tickFor(50);
@@ -174,7 +174,7 @@ class RaftPaperTest {
         @Test
         @Tag("R6")
         void lateAnswerToAnEarlierRoundDoesNotKeepItsVoterFromBeingAskedAgain() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
             one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             one.receive(THREE, new VoteResponse(5, true, true, VoteRejection.NONE));
             one.settle();
@@ -197,7 +197,7 @@ class RaftPaperTest {
         @Test
         @Tag("R7")
         void higherTermInAnAnswerIsNeverAGrant() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
             one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             one.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
             one.settle();
@@ -211,7 +211,7 @@ class RaftPaperTest {
         /** R7: nor is a grant that belongs to another term, or to a pre-vote. */
         @Test
         void grantOfAnotherRoundDoesNotCount() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
             one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             one.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
             one.settle();
@@ -226,7 +226,7 @@ class RaftPaperTest {
         @Test
         @Tag("R8")
         void higherTermIsAdoptedEvenIfTheVoteIsRefusedForAStaleLog() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4, 4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4);
 
             one.receive(TWO, vote(9, 2, 4));
             one.settle();
@@ -239,7 +239,7 @@ class RaftPaperTest {
         @ParameterizedTest
         @CsvSource({"3,4,true", "4,4,true", "2,4,false", "9,3,false", "1,5,true"})
         void voteGoesOnlyToALogAtLeastAsUpToDate(long lastIndex, long lastTerm, boolean granted) {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 5, 0, 4, 4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 5, 0, 4, 4);
 
             one.receive(TWO, preVote(6, lastIndex, lastTerm));
             one.receive(TWO, vote(6, lastIndex, lastTerm));
@@ -252,7 +252,7 @@ class RaftPaperTest {
         @Test
         @Tag("R12")
         void voterThatHearsALeaderRefusesAndKeepsItsTerm() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4).following(4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
 
             one.receive(THREE, preVote(5, 9, 4));
             one.receive(THREE, vote(9, 9, 4));
@@ -268,7 +268,7 @@ class RaftPaperTest {
         /** R12. */
         @Test
         void leaderThatHasItsQuorumIsNotDeposedByAVoteRequest() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
 
             one.receive(THREE, vote(50, 99, 49));
             one.settle();
@@ -281,7 +281,7 @@ class RaftPaperTest {
         @Test
         @Tag("R13")
         void transferOverridesStickiness() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4).following(4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
 
             one.receive(THREE, new VoteRequest(5, 2, 4, false, true, false, false));
             one.settle();
@@ -292,7 +292,7 @@ class RaftPaperTest {
         /** R13, thesis 3.10. */
         @Test
         void followerCampaignsAtOnceWhenItsLeaderAsks() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4).following(4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
 
             one.receive(THREE, new TimeoutNow(4));
             assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
@@ -308,7 +308,7 @@ class RaftPaperTest {
         @Test
         @Tag("R9")
         void leaderOfALowerTermIsToldTheHigherOne() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 7, 0, 4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 7, 0, 4);
 
             one.receive(TWO, append(4, 2, 4, 2, List.of()));
             one.receive(TWO, new Heartbeat(4, 0, 3, 77));
@@ -323,7 +323,7 @@ class RaftPaperTest {
         /** R9. */
         @Test
         void leaderStepsDownWhenItHearsOfAHigherTerm() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
 
             one.receive(TWO, new HeartbeatResponse(8, 0, 0, 0, 0, false, 1));
             one.settle();
@@ -335,7 +335,7 @@ class RaftPaperTest {
 
         @Test
         void leaderThatHearsNoMajorityForAnElectionTimeoutStepsDown() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
 
             one.tickFor(590);
             assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
@@ -347,7 +347,7 @@ class RaftPaperTest {
 
         @Test
         void leaderThatHearsAMajorityStays() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
 
             for (int i = 0; i < 20; i++) {
                 one.tickFor(100);
@@ -359,7 +359,7 @@ class RaftPaperTest {
 
         @Test
         void candidateFollowsTheLeaderOfItsTerm() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
             one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             one.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
             one.settle();
@@ -373,7 +373,7 @@ class RaftPaperTest {
         /** Raft paper, figure 3: election safety. */
         @Test
         void twoLeadersInOneTermStopTheReplica() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4).following(4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
 
             assertThatThrownBy(() -> one.receive(THREE, new Heartbeat(4, 0, 0, 0)))
                     .isInstanceOf(InvariantViolation.class)
@@ -384,7 +384,7 @@ class RaftPaperTest {
         @Test
         @Tag("R48")
         void ownPauseIsNotSilenceOfTheLeader() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4).following(4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
 
             one.sleepFor(5_000);
             one.tickFor(10);
@@ -401,7 +401,7 @@ class RaftPaperTest {
 
         @Test
         void firstSurvivorAsksAtOnceWhenTheLeaderDied() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4).following(4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
 
             one.core.peerLost(TWO, one.now());
             one.take();
@@ -411,7 +411,7 @@ class RaftPaperTest {
 
         @Test
         void nextSurvivorGivesTheFirstAHeadStart() {
-            CoreUnderTest three = CoreUnderTest.of(THREE, 3, 4, 0, 4).following(4);
+            RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 4, 0, 4).following(4);
 
             three.core.peerLost(TWO, three.now());
             assertThat(three.core.role()).isEqualTo(RaftRole.FOLLOWER);
@@ -422,7 +422,7 @@ class RaftPaperTest {
 
         @Test
         void deathOfAReplicaThatDoesNotLeadChangesNothing() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4).following(4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
 
             one.core.peerLost(THREE, one.now());
 
@@ -432,8 +432,8 @@ class RaftPaperTest {
 
         @Test
         void voterThatHasNotSeenTheLossRefusesAndGrantsTheRetryMomentsLater() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4).following(4);
-            CoreUnderTest three = CoreUnderTest.of(THREE, 3, 4, 0, 4).following(4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
+            RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 4, 0, 4).following(4);
 
             one.core.peerLost(TWO, one.now());
             one.take();
@@ -453,7 +453,7 @@ class RaftPaperTest {
 
         @Test
         void voterWithALiveLeaderDoesNotSupportACandidateThatLostTheLeader() {
-            CoreUnderTest three = CoreUnderTest.of(THREE, 3, 4, 0, 4).following(4);
+            RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 4, 0, 4).following(4);
 
             three.tickFor(100);
             three.receive(ONE, new VoteRequest(5, 9, 4, true, false, true, false));
@@ -464,7 +464,7 @@ class RaftPaperTest {
 
         @Test
         void survivorWithTheLongerLogDoesNotWaitForTheOtherToGiveUp() {
-            CoreUnderTest three = CoreUnderTest.of(THREE, 3, 4, 0, 4, 4).following(4);
+            RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 4, 0, 4, 4).following(4);
             three.core.peerLost(TWO, three.now());
 
             three.receive(ONE, new VoteRequest(5, 2, 4, true, false, true, false));
@@ -476,8 +476,8 @@ class RaftPaperTest {
 
         @Test
         void ofTwoThatAskEachOtherAtOnceTheLaterInOrderStepsBackAndTheVoteIsNotSplit() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4).following(4);
-            CoreUnderTest three = CoreUnderTest.of(THREE, 3, 4, 0, 4).following(4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
+            RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 4, 0, 4).following(4);
             three.core.peerLost(TWO, three.now());
             three.tickUntil(RaftRole.PRE_CANDIDATE, 40);
             three.take();
@@ -500,7 +500,7 @@ class RaftPaperTest {
 
         @Test
         void followersOfALeaderThatResignsDoNotWait() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4).following(4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
 
             one.receive(THREE, new LeaderResigned(4));
             assertThat(one.core.leader()).contains(TWO);
@@ -512,7 +512,7 @@ class RaftPaperTest {
 
         @Test
         void leaderThatResignsSaysSoAndLetsOthersGoFirst() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
 
             one.core.resign();
             one.take();
@@ -531,7 +531,7 @@ class RaftPaperTest {
         @Test
         @Tag("R15")
         void newLeaderAppendsANoOpAtOnce() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
             one.core.peerReset(TWO, 12);
             one.elect(TWO);
 
@@ -546,7 +546,7 @@ class RaftPaperTest {
         /** Thesis 10.2.1. */
         @Test
         void leaderSendsEntriesBeforeTheyAreDurableAtHome() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
 
             one.propose(10);
             RaftOutput effects = one.take();
@@ -557,7 +557,7 @@ class RaftPaperTest {
 
         @Test
         void proposalsOfOneTurnShareOneWriteAndOneMessagePerPeer() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
 
             for (int i = 0; i < 100; i++) {
                 assertThat(one.propose(10)).isEqualTo(new ProposalDecision.Accepted(3 + i, 1));
@@ -571,7 +571,7 @@ class RaftPaperTest {
 
         @Test
         void appendsFollowEachOtherWithoutWaitingForAnswers() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
 
             one.propose(10);
             one.take();
@@ -587,7 +587,7 @@ class RaftPaperTest {
         void leaderSendsNoMoreThanTheWindowAndGoesOnWithTheAnswer() {
             RaftCoreConfig small = new RaftCoreConfig(
                     ONE, new UUID(7, 1), 50 * MILLI, 300 * MILLI, 600 * MILLI, 100, 200, 1 << 20, 1 << 20);
-            CoreUnderTest one = new CoreUnderTest(small, restored(3, 0, 0));
+            RaftCoreFixture one = new RaftCoreFixture(small, restored(3, 0, 0));
             one.core.peerReset(TWO, 12);
             one.elect(TWO);
             one.accept(TWO, 12, 2);
@@ -611,7 +611,7 @@ class RaftPaperTest {
         @Test
         @Tag("R28")
         void windowIsFullAgainWhateverWasAnsweredOrRefused() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             SplittableRandom random = new SplittableRandom(3);
 
             for (int i = 0; i < 100_000; i++) {
@@ -638,7 +638,7 @@ class RaftPaperTest {
         void proposalsBeyondTheUncommittedBoundAreBusyUntilSomethingCommits() {
             RaftCoreConfig small = new RaftCoreConfig(
                     ONE, new UUID(7, 1), 50 * MILLI, 300 * MILLI, 600 * MILLI, 1_000, 10_000, 200, 1 << 20);
-            CoreUnderTest one = new CoreUnderTest(small, restored(1, 0, 0));
+            RaftCoreFixture one = new RaftCoreFixture(small, restored(1, 0, 0));
             one.tickUntil(RaftRole.CANDIDATE, 700);
             one.settle();
 
@@ -652,7 +652,7 @@ class RaftPaperTest {
         /** Raft paper, section 5.3: the consistency check. */
         @Test
         void followerRefusesWhatDoesNotFitItsLog() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 2, 2, 2);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 2, 2, 2);
 
             one.receive(TWO, append(5, 9, 4, 0, entries(10, 5)));
             one.receive(TWO, append(5, 4, 4, 0, entries(5, 5)));
@@ -669,7 +669,7 @@ class RaftPaperTest {
         @Test
         @Tag("R29")
         void followerAcknowledgesOnlyWhatIsDurable() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
 
             one.receive(TWO, append(4, 2, 4, 0, entries(3, 4, 4)));
             one.take();
@@ -685,7 +685,7 @@ class RaftPaperTest {
         /** R32: what is damaged here counts only if it was committed before. */
         @Test
         void damagedEntryThatIsNotCommittedIsNotAcknowledged() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4, 4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4);
             one.core.corrupt(List.of(new LostEntryRange(3, 3, true, false)));
 
             one.receive(TWO, append(4, 3, 4, 0, entries(4, 4)));
@@ -697,7 +697,7 @@ class RaftPaperTest {
         /** R29: entries that wait for the disk are not acknowledged by a later message that brings nothing new. */
         @Test
         void repeatedAppendIsNotAcknowledgedBeforeTheFirstIsDurable() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
             one.receive(TWO, append(4, 2, 4, 0, entries(3, 4, 4)));
             one.take();
 
@@ -712,7 +712,7 @@ class RaftPaperTest {
 
         @Test
         void appendsOfOneTurnAreAnsweredOnce() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
 
             one.receive(TWO, append(4, 2, 4, 0, entries(3, 4)));
             one.receive(TWO, append(4, 3, 4, 0, entries(4, 4)));
@@ -725,7 +725,7 @@ class RaftPaperTest {
         /** R16. */
         @Test
         void oldAndShortAppendsDoNotShrinkTheLog() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
             one.receive(TWO, append(4, 2, 4, 0, entries(3, 4, 4, 4)));
             one.settle();
 
@@ -742,7 +742,7 @@ class RaftPaperTest {
         @Test
         @Tag("R16")
         void conflictIsCutExactlyWhereTermsDiffer() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 2, 2, 3, 3);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 2, 2, 3, 3);
 
             one.receive(TWO, append(5, 2, 2, 0, entries(3, 2, 5)));
             PersistRequest persist = one.take().persist().orElseThrow();
@@ -757,7 +757,7 @@ class RaftPaperTest {
         @Test
         @Tag("R17")
         void conflictWithACommittedEntryStopsTheReplica() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4, 4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4);
             one.receive(TWO, append(4, 3, 4, 3, List.of()));
 
             assertThatThrownBy(() -> one.receive(THREE, append(5, 2, 4, 3, entries(3, 5))))
@@ -769,7 +769,7 @@ class RaftPaperTest {
         @Test
         @Tag("R18")
         void followerCommitsNoFurtherThanTheMessageVerified() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 2, 2, 3);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 2, 2, 3);
 
             one.receive(TWO, append(5, 2, 2, 4, List.of()));
             assertThat(one.core.commitIndex()).isEqualTo(2);
@@ -782,7 +782,7 @@ class RaftPaperTest {
         @Test
         @Tag("R19")
         void refusalsAndOldAnswersMoveNeitherMatchNorCommit() {
-            CoreUnderTest one = CoreUnderTest.leaderOfThree();
+            RaftCoreFixture one = RaftCoreFixture.leaderOfThree();
             one.settle();
 
             one.reject(TWO, 12, 2, 0, 2);
@@ -797,7 +797,7 @@ class RaftPaperTest {
         @Test
         @Tag("R27")
         void answersOfAnOlderStreamAreIgnored() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             one.propose(10);
             one.settle();
 
@@ -816,7 +816,7 @@ class RaftPaperTest {
 
         @Test
         void nothingButHeartbeatsGoesToAPeerWhoseStreamBroke() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
 
             one.core.peerUnreachable(TWO);
             one.propose(10);
@@ -827,7 +827,7 @@ class RaftPaperTest {
 
         @Test
         void appendThatWasLostIsAskedAboutAndSentAgain() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             one.propose(10);
             one.settle();
             one.sent.clear();
@@ -846,7 +846,7 @@ class RaftPaperTest {
         @Test
         @Tag("R22")
         void failedReadOfTheLogSendsNothingToTheFollower() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4, 4, 4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4, 4);
             one.core.peerReset(TWO, 12);
             one.elect(TWO);
             one.reject(TWO, 12, 4, 4, 2);
@@ -868,7 +868,7 @@ class RaftPaperTest {
 
         @Test
         void entriesReadFromTheLogAreSentOnlyIfTheyAreStillTheLogs() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4, 4, 4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4, 4);
             one.core.peerReset(TWO, 12);
             one.elect(TWO);
             one.reject(TWO, 12, 4, 4, 2);
@@ -885,7 +885,7 @@ class RaftPaperTest {
         @Test
         @Tag("R11")
         void entriesReadForALeadershipThatEndedAreNotSent() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4, 4, 4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4, 4);
             one.core.peerReset(TWO, 12);
             one.elect(TWO);
             one.reject(TWO, 12, 4, 4, 2);
@@ -905,7 +905,7 @@ class RaftPaperTest {
         void committedEntriesBeyondTheTailBoundLeaveMemoryAndUncommittedOnesStay() {
             RaftCoreConfig small = new RaftCoreConfig(
                     ONE, new UUID(7, 1), 50 * MILLI, 300 * MILLI, 600 * MILLI, 1_000, 10_000, 1 << 20, 100);
-            CoreUnderTest one = new CoreUnderTest(small, restored(1, 0, 0));
+            RaftCoreFixture one = new RaftCoreFixture(small, restored(1, 0, 0));
             one.tickUntil(RaftRole.CANDIDATE, 700);
             one.settle();
 
@@ -921,7 +921,7 @@ class RaftPaperTest {
 
         @Test
         void followerThatNeedsTrimmedEntriesIsParked() {
-            CoreUnderTest one = new CoreUnderTest(
+            RaftCoreFixture one = new RaftCoreFixture(
                     config(ONE),
                     new RestoredRaftState(
                             new HardState(4, Optional.empty()),
@@ -944,7 +944,7 @@ class RaftPaperTest {
         /** Found by simulation: messages were lost without a broken stream, and the log was trimmed meanwhile. */
         @Test
         void followerWithAFullWindowIsOfferedASnapshotOnceTheLogIsTrimmedBeyondIt() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             for (int i = 0; i < 4; i++) {
                 one.propose(3 << 20);
                 one.settle();
@@ -972,7 +972,7 @@ class RaftPaperTest {
                     List.of(new TermStart(5, 2), new TermStart(7, 3)),
                     5,
                     true);
-            CoreUnderTest one = new CoreUnderTest(config(ONE), behind);
+            RaftCoreFixture one = new RaftCoreFixture(config(ONE), behind);
 
             one.core.prepended(3, List.of(new TermStart(2, 1), new TermStart(4, 2)));
 
@@ -984,7 +984,7 @@ class RaftPaperTest {
         /** Found by simulation: the peer's answer was lost, the log was trimmed, and the leader never asked again. */
         @Test
         void parkedFollowerWithMoreEntriesThanItReportedIsProbedAgain() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             one.propose(10);
             one.settle();
             one.accept(THREE, 13, 3);
@@ -1009,7 +1009,7 @@ class RaftPaperTest {
         @Test
         @Tag("R21")
         void appendWhosePredecessorWasTrimmedIsAMatch() {
-            CoreUnderTest one = new CoreUnderTest(
+            RaftCoreFixture one = new RaftCoreFixture(
                     config(ONE),
                     new RestoredRaftState(
                             new HardState(4, Optional.empty()),
@@ -1031,7 +1031,7 @@ class RaftPaperTest {
         @Test
         @Tag("R36")
         void peerThatLostWhatItConfirmedStartsAgainBelow() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
 
             one.core.peerReset(TWO, 22);
             one.take();
@@ -1053,8 +1053,8 @@ class RaftPaperTest {
             "f, '1,1,1,2,2,2,3,3,3,3,3'"
         })
         void leaderRepairsEveryFollowerOfFigure7(String name, String follower) {
-            CoreUnderTest two = CoreUnderTest.of(TWO, 3, 7, terms(follower));
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 7, 1, 1, 1);
+            RaftCoreFixture two = RaftCoreFixture.of(TWO, 3, 7, terms(follower));
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 7, 1, 1, 1);
             one.receive(THREE, append(7, 3, 1, 0, entries(4, 4, 4, 5, 5, 6, 6, 6)));
             one.settle();
             one.core.peerReset(TWO, 12);
@@ -1074,7 +1074,7 @@ class RaftPaperTest {
             return Arrays.stream(csv.split(",")).mapToLong(Long::parseLong).toArray();
         }
 
-        private static void exchange(CoreUnderTest from, CoreUnderTest to) {
+        private static void exchange(RaftCoreFixture from, RaftCoreFixture to) {
             from.settle();
             for (RaftOutput.LogRead read : List.copyOf(from.logReads)) {
                 from.core.logRead(
@@ -1100,7 +1100,7 @@ class RaftPaperTest {
 
         @Test
         void entryCommitsWhenAMajorityHasItOnDisk() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             one.propose(10);
             one.take();
 
@@ -1116,7 +1116,7 @@ class RaftPaperTest {
          */
         @Test
         void followersAloneCanCommitButTheLeaderAppliesOnlyWhatItHasOnDisk() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             one.propose(10);
             one.take();
 
@@ -1134,7 +1134,7 @@ class RaftPaperTest {
         @Test
         @Tag("R14")
         void copiesOfAnOlderTermDoNotCommit() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 3, 0, 2);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 3, 0, 2);
             one.core.peerReset(TWO, 12);
             one.elect(TWO);
             one.settle();
@@ -1152,7 +1152,7 @@ class RaftPaperTest {
         @Test
         @Tag("R39")
         void durabilityOfReplacedEntriesDoesNotCountForTheirSuccessors() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 2, 0);
             one.receive(TWO, append(2, 1, 0, 0, entries(2, 2, 2, 2)));
             one.take();
             one.receive(THREE, append(3, 1, 0, 0, entries(2, 3, 3, 3)));
@@ -1174,7 +1174,7 @@ class RaftPaperTest {
         @Test
         @Tag("R20")
         void requestOfTheSameTermDoesNotAttestWhatReplacedItsTail() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 1, 0);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 1, 0);
             one.receive(TWO, append(2, 1, 0, 0, entries(2, 1, 1)));
             one.take(); // carries term 2 and entries of term 1
             one.receive(TWO, append(2, 1, 0, 0, entries(2, 2, 2)));
@@ -1189,7 +1189,7 @@ class RaftPaperTest {
         @Test
         @Tag("R41")
         void groupOfOneAnswersOnlyAfterItsOwnDisk() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 1, 0, 0);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 1, 0, 0);
             one.tickUntil(RaftRole.CANDIDATE, 700);
             one.persistOne();
             one.take();
@@ -1213,7 +1213,7 @@ class RaftPaperTest {
         @Test
         @Tag("R45")
         void readIsConfirmedByARoundThatBeganAfterIt() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
 
             one.core.requestRead(7);
             one.take();
@@ -1231,7 +1231,7 @@ class RaftPaperTest {
         @Test
         @Tag("R44")
         void retriedReadIsNotConfirmedByAnswersToTheFirst() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             one.core.requestRead(7);
             one.take();
             long first = one.lastTo(TWO, Heartbeat.class).readRound();
@@ -1247,7 +1247,7 @@ class RaftPaperTest {
         /** R44: one replica's answers don't add up. */
         @Test
         void oneVoterAnsweringTwiceIsNoMajority() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 5, 0, 0);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 5, 0, 0);
             one.elect(TWO, THREE);
             one.core.peerReset(TWO, 12);
             one.core.peerReset(THREE, 13);
@@ -1271,7 +1271,7 @@ class RaftPaperTest {
         /** R44. */
         @Test
         void readWaitsUntilTheLeaderCommittedInItsTerm() {
-            CoreUnderTest one = CoreUnderTest.leaderOfThree();
+            RaftCoreFixture one = RaftCoreFixture.leaderOfThree();
             one.core.requestRead(7);
             one.settle();
             one.answerHeartbeat(TWO, Long.MAX_VALUE / 2);
@@ -1289,7 +1289,7 @@ class RaftPaperTest {
 
         @Test
         void readsOfOneTurnShareARound() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
 
             for (int i = 0; i < 50; i++) {
                 one.core.requestRead(i);
@@ -1304,7 +1304,7 @@ class RaftPaperTest {
 
         @Test
         void readsFailWhenLeadershipEnds() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             one.core.requestRead(7);
             one.take();
             one.core.requestRead(8);
@@ -1324,7 +1324,7 @@ class RaftPaperTest {
         @Test
         @Tag("R34")
         void leaderWhoseDiskStallsResignsToAHealthyPeer() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
 
             one.core.diskHealth(299 * MILLI, one.now());
             assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
@@ -1337,7 +1337,7 @@ class RaftPaperTest {
 
         @Test
         void leaderStaysWhileAllDisksAreSlowButNotWhenItsOwnHangs() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
             one.receive(TWO, new HeartbeatResponse(1, 0, 0, 0, 0, true, 1));
             one.receive(THREE, new HeartbeatResponse(1, 0, 0, 0, 0, true, 1));
 
@@ -1350,7 +1350,7 @@ class RaftPaperTest {
 
         @Test
         void replicaWithAStalledDiskDoesNotCampaignUntilItIsHealthyForAWhile() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
             one.core.diskHealth(400 * MILLI, one.now());
 
             one.tickFor(2_000);
@@ -1362,7 +1362,7 @@ class RaftPaperTest {
 
         @Test
         void followerTellsItsLeaderThatItsDiskIsSlow() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4).following(4);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
             one.core.diskHealth(400 * MILLI, one.now());
 
             one.receive(TWO, new Heartbeat(4, 0, 0, 0));
@@ -1375,7 +1375,7 @@ class RaftPaperTest {
         @Test
         @Tag("R32")
         void damagedStoreVotesButDoesNotLead() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
 
             one.core.electable(false);
             one.settle();
@@ -1398,7 +1398,7 @@ class RaftPaperTest {
 
         @Test
         void storeWithoutAGroupIsInert() {
-            CoreUnderTest one = new CoreUnderTest(config(ONE), UNBORN);
+            RaftCoreFixture one = new RaftCoreFixture(config(ONE), UNBORN);
 
             one.tickFor(3_000);
             one.receive(TWO, vote(5, 9, 4));
@@ -1417,7 +1417,7 @@ class RaftPaperTest {
             RestoredRaftState member = restored(3, 4, 0, 4);
             List<RaftMember> others =
                     List.of(new RaftMember(ONE, new UUID(7, 99)), new RaftMember(TWO, new UUID(7, 2)));
-            CoreUnderTest one = new CoreUnderTest(
+            RaftCoreFixture one = new RaftCoreFixture(
                     config(ONE),
                     new RestoredRaftState(
                             member.hardState(),
@@ -1439,7 +1439,7 @@ class RaftPaperTest {
 
         @Test
         void adoptedStoreTakesPart() {
-            CoreUnderTest one = new CoreUnderTest(config(ONE), UNBORN);
+            RaftCoreFixture one = new RaftCoreFixture(config(ONE), UNBORN);
             one.core.peerReset(TWO, 12);
 
             one.core.adopted(group(3), one.now());
@@ -1455,7 +1455,7 @@ class RaftPaperTest {
         void stateMachineAheadOfTheLogIsRefused() {
             RestoredRaftState member = restored(3, 4, 0, 4);
 
-            assertThatThrownBy(() -> new CoreUnderTest(
+            assertThatThrownBy(() -> new RaftCoreFixture(
                             config(ONE),
                             new RestoredRaftState(member.hardState(), member.configs(), 1, 2, member.terms(), 3, true)))
                     .isInstanceOf(InvariantViolation.class)
@@ -1466,7 +1466,7 @@ class RaftPaperTest {
         @Test
         @Tag("R57")
         void termAtTheEndOfItsRangeStopsTheReplica() {
-            CoreUnderTest one = CoreUnderTest.of(ONE, 3, Long.MAX_VALUE, 0).following(Long.MAX_VALUE);
+            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, Long.MAX_VALUE, 0).following(Long.MAX_VALUE);
 
             assertThatThrownBy(() -> one.receive(TWO, new TimeoutNow(Long.MAX_VALUE)))
                     .isInstanceOf(InvariantViolation.class);
@@ -1477,7 +1477,7 @@ class RaftPaperTest {
         @Tag("R57")
         void indexAtTheEndOfItsRangeStopsTheReplica() {
             long last = Long.MAX_VALUE - 1;
-            CoreUnderTest one = new CoreUnderTest(
+            RaftCoreFixture one = new RaftCoreFixture(
                     config(ONE),
                     new RestoredRaftState(
                             new HardState(4, Optional.empty()),
@@ -1496,7 +1496,7 @@ class RaftPaperTest {
 
         @Test
         void onlyCommandsAreProposed() {
-            CoreUnderTest one = CoreUnderTest.establishedLeader();
+            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
 
             assertThatThrownBy(
                             () -> one.core.propose(EntryType.NOOP, entry(1, 1).payload(), 0))

@@ -1,11 +1,11 @@
 package io.argosy.raft.core;
 
-import static io.argosy.raft.core.CoreUnderTest.ONE;
-import static io.argosy.raft.core.CoreUnderTest.THREE;
-import static io.argosy.raft.core.CoreUnderTest.TWO;
-import static io.argosy.raft.core.CoreUnderTest.append;
-import static io.argosy.raft.core.CoreUnderTest.entries;
-import static io.argosy.raft.core.CoreUnderTest.vote;
+import static io.argosy.raft.core.RaftCoreFixture.ONE;
+import static io.argosy.raft.core.RaftCoreFixture.THREE;
+import static io.argosy.raft.core.RaftCoreFixture.TWO;
+import static io.argosy.raft.core.RaftCoreFixture.append;
+import static io.argosy.raft.core.RaftCoreFixture.entries;
+import static io.argosy.raft.core.RaftCoreFixture.vote;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.raft.RaftRole;
@@ -24,21 +24,21 @@ class UnsyncedLossTest {
             new HardState(3, Optional.empty()).withUnknownEnd().reached();
 
     /** Entries 1 to 3 are left, the last of term 3; term 3 is also the last that it heard of. */
-    private static CoreUnderTest replica() {
-        RestoredRaftState whole = CoreUnderTest.restored(3, 3, 0, 1, 3);
-        return new CoreUnderTest(
-                CoreUnderTest.config(ONE),
+    private static RaftCoreFixture replica() {
+        RestoredRaftState whole = RaftCoreFixture.restored(3, 3, 0, 1, 3);
+        return new RaftCoreFixture(
+                RaftCoreFixture.config(ONE),
                 new RestoredRaftState(
                         new HardState(3, Optional.of(TWO), UNKNOWN), whole.configs(), 1, 3, whole.terms(), 1, true));
     }
 
-    private static VoteRejection refusalOf(CoreUnderTest one, long term, long lastIndex, long lastTerm) {
+    private static VoteRejection refusalOf(RaftCoreFixture one, long term, long lastIndex, long lastTerm) {
         one.receive(THREE, vote(term, lastIndex, lastTerm));
         one.settle();
         return one.lastTo(THREE, VoteResponse.class).rejection();
     }
 
-    private static AppendResponse answerTo(CoreUnderTest one, RaftMessage.AppendRequest request) {
+    private static AppendResponse answerTo(RaftCoreFixture one, RaftMessage.AppendRequest request) {
         one.receive(TWO, request);
         one.settle();
         return one.lastTo(TWO, AppendResponse.class);
@@ -46,7 +46,7 @@ class UnsyncedLossTest {
 
     @Test
     void replicaVotesForNobodyWhoMayHaveLess() {
-        CoreUnderTest one = replica();
+        RaftCoreFixture one = replica();
 
         assertThat(refusalOf(one, 4, 1_000_000, 3)).isEqualTo(VoteRejection.LOG_BEHIND);
         assertThat(refusalOf(one, 5, 4, 4)).isEqualTo(VoteRejection.NONE);
@@ -54,7 +54,7 @@ class UnsyncedLossTest {
 
     @Test
     void replicaNeedsTheVotesOfAMajorityOfOthers() {
-        CoreUnderTest one = replica();
+        RaftCoreFixture one = replica();
         one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
 
         one.receive(TWO, new VoteResponse(4, true, true, VoteRejection.NONE));
@@ -65,7 +65,7 @@ class UnsyncedLossTest {
 
     @Test
     void leaderOfALaterTermBringsItUp() {
-        CoreUnderTest one = replica();
+        RaftCoreFixture one = replica();
 
         answerTo(one, append(4, 3, 3, 0, entries(4, 3)));
         one.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
@@ -78,7 +78,7 @@ class UnsyncedLossTest {
 
     @Test
     void sameLeaderBringsItUpByAllThatItTookForAcknowledged() {
-        CoreUnderTest one = replica();
+        RaftCoreFixture one = replica();
 
         // The stream begins at what the leader knows to be here, and it is.
         answerTo(one, append(3, 3, 3, 3, List.of()));
@@ -90,14 +90,14 @@ class UnsyncedLossTest {
 
     @Test
     void sameLeaderMustBringUpAllThatItCommitted() {
-        CoreUnderTest one = replica();
+        RaftCoreFixture one = replica();
 
         assertThat(answerTo(one, append(3, 5, 3, 5, List.of())).rejected()).isTrue();
         answerTo(one, append(3, 3, 3, 5, entries(4, 3)));
         one.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
         assertThat(refusalOf(one, 4, 4, 3)).isEqualTo(VoteRejection.LOG_BEHIND);
 
-        CoreUnderTest other = replica();
+        RaftCoreFixture other = replica();
         answerTo(other, append(3, 5, 3, 5, List.of()));
         answerTo(other, append(3, 3, 3, 5, entries(4, 3, 3)));
         other.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
@@ -106,7 +106,7 @@ class UnsyncedLossTest {
 
     @Test
     void leadersCommitsThatCountedWhatIsGoneAreWaitedForOverAnotherStream() {
-        CoreUnderTest one = replica();
+        RaftCoreFixture one = replica();
         answerTo(one, append(3, 5, 3, 3, List.of()));
 
         // The leader has forgotten what it took for acknowledged, after it had committed with it.
@@ -119,7 +119,7 @@ class UnsyncedLossTest {
 
     @Test
     void unknownLogEndIsPersistedUntilItIsResolved() {
-        CoreUnderTest one = replica();
+        RaftCoreFixture one = replica();
 
         one.receive(TWO, append(4, 3, 3, 0, List.of()));
         PersistRequest persist = one.take().persist().orElseThrow();

@@ -2,7 +2,7 @@ package io.argosy.broker.leader.consume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
@@ -21,7 +21,7 @@ final class ConsumerGroupExpiryTest {
 
     private static final Duration WEEK = Duration.ofDays(7);
 
-    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final AtomicLong nanos = new AtomicLong(-3);
     private final List<String> removed = new ArrayList<>();
     private List<String> clients = List.of();

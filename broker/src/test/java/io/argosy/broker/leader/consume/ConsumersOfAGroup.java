@@ -5,7 +5,7 @@ import static io.argosy.broker.BrokerFixtures.anonymousContext;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
@@ -52,7 +52,7 @@ abstract class ConsumersOfAGroup implements LeadershipView, ClientLiveness {
     final List<Consumer<String>> whenDisconnected = new ArrayList<>();
     final List<Runnable> onLeadership = new ArrayList<>();
     InMemoryStateStore store = new InMemoryStateStore();
-    LeaderUnderTest leader = new LeaderUnderTest(store);
+    LeaderFixture leader = new LeaderFixture(store);
     long term = 1;
     boolean leads = true;
     boolean ends = true;
@@ -116,7 +116,7 @@ abstract class ConsumersOfAGroup implements LeadershipView, ClientLiveness {
         whenGone.clear();
         whenDisconnected.clear();
         store = store.crash();
-        leader = new LeaderUnderTest(store, leader.raft.entries());
+        leader = new LeaderFixture(store, leader.raft.entries());
         leads = true;
         term++;
         consuming = consuming();

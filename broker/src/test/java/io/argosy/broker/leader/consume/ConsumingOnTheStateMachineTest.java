@@ -6,7 +6,7 @@ import static io.argosy.broker.BrokerFixtures.anonymousContext;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.SingleNodeRaft;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
@@ -265,7 +265,7 @@ class ConsumingOnTheStateMachineTest {
             CommandProposer proposals = new CommandProposer(raft, state.machine()::result);
             AtomicSendPublisher call = new AtomicSendPublisher(
                     proposals,
-                    LeaderUnderTest.topicDoor(
+                    LeaderFixture.topicDoor(
                             proposals,
                             state.topics(),
                             TopicCatalog.AutoCreate.DEFAULT,

@@ -5,7 +5,7 @@ import static io.argosy.broker.BrokerFixtures.anonymousContext;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.ErrorCode;
@@ -24,7 +24,7 @@ class TopicAccessCheckerTest {
 
     private static final Caller CALLER = anonymousContext("c", "JAVA", "5", "", "grpc-java", 0);
 
-    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final TopicAccessChecker uses = new TopicAccessChecker(leader.topics, ALLOW_ALL);
 
     @BeforeEach

@@ -2,7 +2,7 @@ package io.argosy.broker.leader.leases;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.ProgressChange;
@@ -17,7 +17,7 @@ class ProgressReplicatorTest {
 
     @Test
     void manyLongFailuresTakeSeveralEntries() {
-        LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+        LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
         ManualLoop loop = new ManualLoop();
         ProgressReplicator proposer = new ProgressReplicator(leader.proposals, loop, loop);
         int before = leader.raft.entries().size();

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Timestamp;
 import io.argosy.broker.BatchWrites;
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
@@ -45,13 +45,13 @@ class CompactBatchPublisherTest {
     @TempDir
     private Path folder = Path.of(".");
 
-    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
 
     private Outcome<Long> publish(byte[] batch) {
         return publish(leader, batch);
     }
 
-    private static Outcome<Long> publish(LeaderUnderTest leader, byte[] batch) {
+    private static Outcome<Long> publish(LeaderFixture leader, byte[] batch) {
         List<Outcome<Long>> results = new ArrayList<>();
         BatchWrites.publish(
                 leader.publishCompact(), anonymousContext("c", "", "", "", "", 0), "orders", batch, results::add);
@@ -196,14 +196,14 @@ class CompactBatchPublisherTest {
     void sequencesSurviveARestartFlushedOrReplayed() {
         List<LogEntry> log;
         try (RocksStateStore store = RocksStateStore.open(folder.resolve("state"), 16 << 20)) {
-            LeaderUnderTest first = new LeaderUnderTest(store);
+            LeaderFixture first = new LeaderFixture(store);
             publish(first, batch(1, 0, 1, "flushed"));
             first.machine.flush();
             publish(first, batch(2, 0, 1, "replayed"));
             log = first.raft.entries();
         }
         try (RocksStateStore store = RocksStateStore.open(folder.resolve("state"), 16 << 20)) {
-            LeaderUnderTest again = new LeaderUnderTest(store, log);
+            LeaderFixture again = new LeaderFixture(store, log);
 
             assertThat(publish(again, batch(1, 0, 1, "flushed"))).isEqualTo(new Outcome.Done<>(0L));
             assertThat(publish(again, batch(2, 0, 1, "replayed"))).isEqualTo(new Outcome.Done<>(1L));
@@ -250,7 +250,7 @@ class CompactBatchPublisherTest {
         leader.raft.refuseNothing();
         leader.gate = () -> Optional.of("disk full");
         assertThat(code(publish(batch(1, 0, 1, "a")))).isEqualTo(ErrorCode.TOO_MANY_REQUESTS);
-        leader.gate = LeaderUnderTest.allBut("orders", "group billing is slow");
+        leader.gate = LeaderFixture.allBut("orders", "group billing is slow");
         BrokerError slow = refusal(publish(batch(1, 0, 1, "a")));
         assertThat(slow.code()).isEqualTo(ErrorCode.TOO_MANY_REQUESTS);
         assertThat(slow.text()).isEqualTo("group billing is slow");

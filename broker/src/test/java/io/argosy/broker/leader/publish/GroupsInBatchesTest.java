@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.BatchWrites;
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.state.command.ConfigureTopic;
@@ -51,7 +51,7 @@ final class GroupsInBatchesTest {
 
     private static final String GROUP = GROUPS.get(0);
 
-    private LeaderUnderTest leader = leaderAt(Feature.LEVEL_SUPPORTED);
+    private LeaderFixture leader = leaderAt(Feature.LEVEL_SUPPORTED);
 
     @Test
     void consumersAndTheIndexHaveTheGroupsAsOfSingleMessages() throws Exception {
@@ -101,7 +101,7 @@ final class GroupsInBatchesTest {
         alter(TopicType.FIFO, 4);
 
         leader.store.flush();
-        leader = new LeaderUnderTest(((InMemoryStateStore) leader.store).crash(), leader.raft.entries());
+        leader = new LeaderFixture(((InMemoryStateStore) leader.store).crash(), leader.raft.entries());
 
         assertThat(publish(batch(1, 1, GROUP))).isEqualTo(new Outcome.Done<>(0L));
         assertThat(code(publish(batch(3, 2, GROUP)))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
@@ -141,8 +141,8 @@ final class GroupsInBatchesTest {
         assertThat(leader.raft.entries()).hasSize(2);
     }
 
-    private static LeaderUnderTest leaderAt(int level) {
-        LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private static LeaderFixture leaderAt(int level) {
+        LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
         leader.commit(new RaiseFeatureLevel(1, level));
         leader.commit(new CreateTopic(1, "steps", 2, Duration.ofHours(1), FullLogPolicy.DELETE_OLDEST, TopicType.FIFO));
         return leader;

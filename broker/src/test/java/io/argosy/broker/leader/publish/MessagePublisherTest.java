@@ -3,8 +3,8 @@ package io.argosy.broker.leader.publish;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.LeaderUnderTest;
-import io.argosy.broker.LeaderUnderTest.Answer;
+import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.LeaderFixture.Answer;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.queue.PublishApplier;
@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class MessagePublisherTest {
 
-    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private int ids;
 
     @Test
@@ -267,7 +267,7 @@ class MessagePublisherTest {
 
     @Test
     void aFullTopicRefusesWhatOthersTake() {
-        leader.gate = LeaderUnderTest.allBut("orders", "group billing is slow");
+        leader.gate = LeaderFixture.allBut("orders", "group billing is slow");
 
         SendMessageResponse refused = send(message("orders").build());
         SendMessageResponse taken = send(message("others").build());

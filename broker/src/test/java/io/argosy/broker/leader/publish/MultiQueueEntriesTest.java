@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.BatchWrites;
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.api.BatchPublisher;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.timer.DelayedMessageAdmission;
@@ -47,10 +47,10 @@ class MultiQueueEntriesTest {
     private static final int QUEUES = 16;
     private static final Path GOLDEN = Path.of("src/test/resources/golden/level-14/multi-queue-entries.txt");
 
-    private LeaderUnderTest leader = leaderAt(Feature.MULTI_QUEUE_ENTRIES.level());
+    private LeaderFixture leader = leaderAt(Feature.MULTI_QUEUE_ENTRIES.level());
 
-    private static LeaderUnderTest leaderAt(int level) {
-        LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private static LeaderFixture leaderAt(int level) {
+        LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
         leader.commit(new RaiseFeatureLevel(1, level));
         leader.commit(new CreateTopic(1, "orders", QUEUES, Duration.ofDays(1)));
         return leader;
@@ -119,7 +119,7 @@ class MultiQueueEntriesTest {
 
     @Test
     void aRequestThatSharesEntriesCountsAsASendForThePacingOfReleases() {
-        PublishTopicResolver door = LeaderUnderTest.topicDoor(
+        PublishTopicResolver door = LeaderFixture.topicDoor(
                 leader.proposals, leader.topics, leader.autoCreate, leader.gate, leader.clock);
         DelayedMessageAdmission delays = new DelayedMessageAdmission("g1", leader.features, leader.waiting, () -> true);
 
@@ -159,7 +159,7 @@ class MultiQueueEntriesTest {
         assertThat(publish(round(1))).containsOnly("TOO_MANY_REQUESTS");
 
         leader.raft.refuseNothing();
-        leader.gate = LeaderUnderTest.allBut("orders", "full");
+        leader.gate = LeaderFixture.allBut("orders", "full");
         assertThat(publish(round(1))).containsOnly("TOO_MANY_REQUESTS");
         assertThat(publishedKinds()).isEmpty();
     }
@@ -185,7 +185,7 @@ class MultiQueueEntriesTest {
         publish(round(1));
         publish(List.of(batch(1, 5, 2, "5a2", "5b2")));
         leader.store.flush();
-        leader = new LeaderUnderTest(leader.store, leader.raft.entries());
+        leader = new LeaderFixture(leader.store, leader.raft.entries());
 
         assertThat(publish(List.of(round(1).get(7)))).containsExactly("0");
         assertThat(publish(round(2))).containsOnly("2");
@@ -233,7 +233,7 @@ class MultiQueueEntriesTest {
             store.write(rows, log.size());
         }
         store.flush();
-        leader = new LeaderUnderTest(store, log);
+        leader = new LeaderFixture(store, log);
 
         assertThat(publish(round(2)).subList(6, QUEUES)).containsOnly("2");
         assertThat(bodies(5)).containsExactly("5a1", "5b1", "5a2", "5b2", "alone");

@@ -5,7 +5,7 @@ import static io.argosy.broker.BrokerFixtures.OPEN_GATE;
 import static io.argosy.broker.BrokerFixtures.anonymousContext;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.state.command.CreateTopic;
@@ -33,7 +33,7 @@ final class PublishTopicResolverTest {
 
     private static final Caller CALLER = anonymousContext("c", "JAVA", "5", "", "grpc-java", 0);
 
-    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
 
     @Test
     void theConsumerGroupBeginsWithTheFirstMessage() {

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import com.google.protobuf.UnknownFieldSet;
-import io.argosy.broker.LeaderUnderTest;
-import io.argosy.broker.LeaderUnderTest.Answer;
+import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.LeaderFixture.Answer;
 import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
@@ -37,7 +37,7 @@ final class SendBatcherTest {
 
     private static final int QUEUES = 64;
 
-    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
 
     @BeforeEach
     void holdTheLog() {

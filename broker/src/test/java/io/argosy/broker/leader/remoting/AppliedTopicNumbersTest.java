@@ -2,7 +2,7 @@ package io.argosy.broker.leader.remoting;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
@@ -12,7 +12,7 @@ class AppliedTopicNumbersTest {
 
     @Test
     void offsetIdsHaveATopicOnlyFromTheirFeatureLevel() {
-        LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+        LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
         AppliedTopicNumbers numbers = new AppliedTopicNumbers("g1", leader.topics, leader.features);
 
         leader.commit(new RaiseFeatureLevel(1, Feature.OFFSET_IDS_WITH_TOPIC.level() - 1));

@@ -8,7 +8,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnknownFieldSet;
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.RawFilterExpression;
 import io.argosy.broker.leader.core.ManualTimers;
@@ -50,7 +50,7 @@ final class MemberSetsTest {
     private static final Resource GROUP = Resource.newBuilder().setName("g").build();
     private static final GroupQueueKey QUEUE = new GroupQueueKey("g", 1, 0);
 
-    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final ManualTimers timers = new ManualTimers();
     private final RemotingGroupCoordinatorTest.Terms terms = new RemotingGroupCoordinatorTest.Terms();
     private final TopicAccessChecker uses = new TopicAccessChecker(leader.topics, ALLOW_ALL);
@@ -74,9 +74,9 @@ final class MemberSetsTest {
                 timers.nanoTime() + Duration.ofHours(1).toNanos());
     }
 
-    private <Q extends MessageLite> LeaderUnderTest.Answer call(
+    private <Q extends MessageLite> LeaderFixture.Answer call(
             String member, Parser<Q> parser, LeaderRpcHandler.OfRequest<Q> call, Q request) {
-        LeaderUnderTest.Answer answer = new LeaderUnderTest.Answer();
+        LeaderFixture.Answer answer = new LeaderFixture.Answer();
         LeaderRpcHandler.reading(parser, call).handle(context(member), request.toByteString(), answer);
         timers.advance(MOMENT);
         return answer;
@@ -99,7 +99,7 @@ final class MemberSetsTest {
         return request;
     }
 
-    private LeaderUnderTest.Answer watch(WatchMembersRequest.Builder request) {
+    private LeaderFixture.Answer watch(WatchMembersRequest.Builder request) {
         return call(
                 request.getMember(),
                 WatchMembersRequest.parser(),
@@ -201,7 +201,7 @@ final class MemberSetsTest {
     void aMemberThatOverlapsTwoSetsJoinsThem() throws Exception {
         watch(member("a", "t:x"));
         watch(member("b", "t:y"));
-        LeaderUnderTest.Answer waiting = watch(member("a", "t:x").addKnown("a"));
+        LeaderFixture.Answer waiting = watch(member("a", "t:x").addKnown("a"));
         assertThat(waiting.completed).isFalse();
 
         watch(member("c", "t:*"));
@@ -245,8 +245,8 @@ final class MemberSetsTest {
     void aNewLeaderKeepsTheSetsWhileMembersReturn() {
         terms.become(2, true);
 
-        LeaderUnderTest.Answer first = watch(member("a1", "t:x").addKnown("a1").addKnown("a2"));
-        LeaderUnderTest.Answer second = watch(member("b", "t:y").addKnown("b"));
+        LeaderFixture.Answer first = watch(member("a1", "t:x").addKnown("a1").addKnown("a2"));
+        LeaderFixture.Answer second = watch(member("b", "t:y").addKnown("b"));
 
         assertThat(first.completed).isFalse();
         assertThat(second.completed).isFalse();
@@ -255,7 +255,7 @@ final class MemberSetsTest {
     @Test
     void aChangedSubscriptionEndsTheWaitingCallOfItsConnection() {
         watch(member("a", "t:x"));
-        LeaderUnderTest.Answer waiting = watch(member("a", "t:x").addKnown("a"));
+        LeaderFixture.Answer waiting = watch(member("a", "t:x").addKnown("a"));
 
         watch(WatchMembersRequest.newBuilder().setGroup(GROUP).setChangedConnection("a"));
 
@@ -398,7 +398,7 @@ final class MemberSetsTest {
                 .addQueues(
                         ClassicQueue.newBuilder().setTopic(Resource.newBuilder().setName("t")))
                 .build();
-        LeaderUnderTest.Answer answer =
+        LeaderFixture.Answer answer =
                 call(member, LockQueuesRequest.parser(), RemotingRpcMethods.lockQueues(locks), request);
         return LockQueuesResponse.parseFrom(answer.bytes().get(0)).getLockedCount() == 1;
     }

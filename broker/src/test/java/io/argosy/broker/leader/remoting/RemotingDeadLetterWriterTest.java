@@ -6,7 +6,7 @@ import static io.argosy.broker.BrokerFixtures.anonymousContext;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
@@ -27,7 +27,7 @@ class RemotingDeadLetterWriterTest {
 
     private static final String QUEUE = "%DLQ%billing";
 
-    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
 
     private Status deadLetter(WriteGate gate) {
         RemotingDeadLetterWriter letters = new RemotingDeadLetterWriter(
@@ -46,7 +46,7 @@ class RemotingDeadLetterWriterTest {
                         .build()
                         .toByteString())
                 .build();
-        LeaderUnderTest.Answer answer = new LeaderUnderTest.Answer();
+        LeaderFixture.Answer answer = new LeaderFixture.Answer();
         LeaderRpcHandler.reading(BuryCopyRequest.parser(), RemotingRpcMethods.buryCopy(letters))
                 .handle(anonymousContext("c", "JAVA", "4", "", "", Long.MAX_VALUE), request.toByteString(), answer);
         return answer.response().orElseThrow().getStatus();
@@ -63,7 +63,7 @@ class RemotingDeadLetterWriterTest {
 
     @Test
     void aFullDeadLetterQueueRejectsTheMessageUntilItHasSpace() {
-        assertThat(deadLetter(LeaderUnderTest.allBut(QUEUE, "the topic is full"))
+        assertThat(deadLetter(LeaderFixture.allBut(QUEUE, "the topic is full"))
                         .getMessage())
                 .contains("the topic is full");
         int topicId = leader.topics.topic(QUEUE).orElseThrow().topicId();

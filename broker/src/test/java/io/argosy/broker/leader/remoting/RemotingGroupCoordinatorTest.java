@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.ManualTimers;
@@ -39,7 +39,7 @@ final class RemotingGroupCoordinatorTest {
     private static final Duration MOMENT = Duration.ofMillis(1);
     private static final int WAITING_MAX = 100;
 
-    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final ManualTimers timers = new ManualTimers();
     private final Terms terms = new Terms();
     private final TopicAccessChecker uses = new TopicAccessChecker(leader.topics, ALLOW_ALL);
@@ -77,9 +77,9 @@ final class RemotingGroupCoordinatorTest {
         return Resource.newBuilder().setName(name).build();
     }
 
-    private <Q extends MessageLite> LeaderUnderTest.Answer call(
+    private <Q extends MessageLite> LeaderFixture.Answer call(
             Parser<Q> parser, LeaderRpcHandler.OfRequest<Q> call, Q request) {
-        LeaderUnderTest.Answer answer = new LeaderUnderTest.Answer();
+        LeaderFixture.Answer answer = new LeaderFixture.Answer();
         long deadlineNanos = timers.nanoTime() + Duration.ofSeconds(30).toNanos();
         LeaderRpcHandler.reading(parser, call)
                 .handle(
@@ -90,7 +90,7 @@ final class RemotingGroupCoordinatorTest {
         return answer;
     }
 
-    private LeaderUnderTest.Answer watch(String member, String... known) {
+    private LeaderFixture.Answer watch(String member, String... known) {
         return call(
                 WatchMembersRequest.parser(),
                 RemotingRpcMethods.watchMembers(members),
@@ -104,7 +104,7 @@ final class RemotingGroupCoordinatorTest {
                         .build());
     }
 
-    private static List<String> list(LeaderUnderTest.Answer answer) throws InvalidProtocolBufferException {
+    private static List<String> list(LeaderFixture.Answer answer) throws InvalidProtocolBufferException {
         assertThat(answer.completed).isTrue();
         return WatchMembersResponse.parseFrom(answer.bytes().get(0)).getMembersList();
     }
@@ -112,7 +112,7 @@ final class RemotingGroupCoordinatorTest {
     @Test
     void allHearOfANewMember() throws Exception {
         assertThat(list(watch("a"))).containsExactly("a");
-        LeaderUnderTest.Answer waiting = watch("a", "a");
+        LeaderFixture.Answer waiting = watch("a", "a");
         assertThat(waiting.completed).isFalse();
 
         assertThat(list(watch("b"))).containsExactly("a", "b");
@@ -125,14 +125,14 @@ final class RemotingGroupCoordinatorTest {
     void eachMemberHearsOnceThatTheGroupWasMoved() throws Exception {
         watch("a");
         watch("b");
-        LeaderUnderTest.Answer waiting = watch("a", "a", "b");
+        LeaderFixture.Answer waiting = watch("a", "a", "b");
 
         members.offsetsReset("g", "t", Map.of(0, 7L));
         timers.advance(MOMENT);
 
         SoughtPlaces moved =
                 SoughtPlaces.newBuilder().setTopic("t").putOffsets(0, 7).build();
-        for (LeaderUnderTest.Answer told : List.of(waiting, watch("b", "a", "b"))) {
+        for (LeaderFixture.Answer told : List.of(waiting, watch("b", "a", "b"))) {
             assertThat(WatchMembersResponse.parseFrom(told.bytes().get(0)).getSoughtList())
                     .containsExactly(moved);
         }
@@ -144,7 +144,7 @@ final class RemotingGroupCoordinatorTest {
     void aMemberThatDoesNotAskAgainIsNone() throws Exception {
         list(watch("a"));
         list(watch("b"));
-        LeaderUnderTest.Answer waiting = watch("a", "a", "b");
+        LeaderFixture.Answer waiting = watch("a", "a", "b");
 
         timers.advance(RemotingGroupCoordinator.IDLE_TIMEOUT.plus(MOMENT));
 
@@ -156,7 +156,7 @@ final class RemotingGroupCoordinatorTest {
     void aNewLeaderCountsThoseOfTheLastOneUntilTheyHadTimeToAsk() throws Exception {
         terms.become(2, true);
 
-        LeaderUnderTest.Answer first = watch("a", "a", "b");
+        LeaderFixture.Answer first = watch("a", "a", "b");
         assertThat(first.completed).isFalse();
 
         timers.advance(RemotingGroupCoordinator.GRACE_PERIOD.plus(MOMENT));
@@ -202,7 +202,7 @@ final class RemotingGroupCoordinatorTest {
 
     private List<Integer> lock(String member, String topic, int queueId, boolean unlock)
             throws InvalidProtocolBufferException {
-        LeaderUnderTest.Answer answer = call(
+        LeaderFixture.Answer answer = call(
                 LockQueuesRequest.parser(),
                 RemotingRpcMethods.lockQueues(locks),
                 LockQueuesRequest.newBuilder()
@@ -218,7 +218,7 @@ final class RemotingGroupCoordinatorTest {
 
     /** Returns whether the call is waiting or was answered with a member list. */
     private boolean isAccepted(String group, String member, int waitMillis) throws InvalidProtocolBufferException {
-        LeaderUnderTest.Answer answer = call(
+        LeaderFixture.Answer answer = call(
                 WatchMembersRequest.parser(),
                 RemotingRpcMethods.watchMembers(members),
                 WatchMembersRequest.newBuilder()

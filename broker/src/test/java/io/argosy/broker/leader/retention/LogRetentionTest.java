@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.consume.Consumers;
 import io.argosy.broker.leader.retention.UnreadDeletionMonitor.Loss;
 import io.argosy.broker.state.command.BackupProgress;
@@ -50,7 +50,7 @@ class LogRetentionTest {
 
     private static final int MESSAGE_BYTES = 1000;
 
-    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
 
     private final AtomicLong nanos = new AtomicLong();
     private final UnreadDeletionMonitor deletedUnread =

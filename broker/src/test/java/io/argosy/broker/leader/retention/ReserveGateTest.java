@@ -5,7 +5,7 @@ import static io.argosy.broker.state.command.FullLogPolicy.DELETE_OLDEST;
 import static io.argosy.broker.state.command.FullLogPolicy.REFUSE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.consume.Consumers;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.DeleteTopic;
@@ -29,7 +29,7 @@ class ReserveGateTest {
     /** A reserve that the tenth message fills, as each also takes a few bytes of framing. */
     private static final long RESERVE = 10L * MESSAGE_BYTES;
 
-    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final TopicBacklogs backlogs = new TopicBacklogs(leader.state, group -> false, () -> 0);
     private final LogSpaceGate logSpace =
             new LogSpaceGate(leader.raft, RetentionConfig.of(LogCapacity.fixed(100), 1), Optional::empty);

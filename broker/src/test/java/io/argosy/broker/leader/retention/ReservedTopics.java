@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.retention;
 
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.TopicReserve;
@@ -13,7 +13,7 @@ final class ReservedTopics {
 
     private ReservedTopics() {}
 
-    static void create(LeaderUnderTest leader, String name, FullLogPolicy whenFull, long reserve) {
+    static void create(LeaderFixture leader, String name, FullLogPolicy whenFull, long reserve) {
         leader.commit(new CreateTopic(
                 leader.nowMillis.get(),
                 name,

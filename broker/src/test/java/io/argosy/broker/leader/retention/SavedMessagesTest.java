@@ -6,7 +6,7 @@ import static io.argosy.broker.leader.retention.SavingLeader.trim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.consume.Consumers;
 import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.Command;
@@ -64,7 +64,7 @@ class SavedMessagesTest {
     private static final Duration RETENTION = Duration.ofDays(3);
 
     private final InMemoryStateStore store = new InMemoryStateStore();
-    private LeaderUnderTest leader = new LeaderUnderTest(store);
+    private LeaderFixture leader = new LeaderFixture(store);
     private Executor beforeDeletion = Runnable::run;
     private LogRetention retention = retention();
     private int sequence;
@@ -212,7 +212,7 @@ class SavedMessagesTest {
             if (random.nextInt(8) == 0) {
                 leader.machine.flush();
                 long now = now();
-                leader = new LeaderUnderTest(store, leader.raft.entries());
+                leader = new LeaderFixture(store, leader.raft.entries());
                 leader.nowMillis.set(now);
                 retention = retention();
             }
@@ -325,7 +325,7 @@ class SavedMessagesTest {
         trim(leader, indexes.get(19));
         assertThat(leader.queues.trimIndex()).isEqualTo(clearUpTo);
         leader.machine.flush();
-        leader = new LeaderUnderTest(store, leader.raft.entries());
+        leader = new LeaderFixture(store, leader.raft.entries());
         saveAndTrimAll(leader);
 
         assertThat(messages(1)).isEqualTo(before);

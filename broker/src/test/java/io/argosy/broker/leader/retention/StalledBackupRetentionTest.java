@@ -4,7 +4,7 @@ import static io.argosy.broker.state.command.FullLogPolicy.DELETE_OLDEST;
 import static io.argosy.broker.state.command.FullLogPolicy.REFUSE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.consume.Consumers;
 import io.argosy.broker.state.command.ConfigureBackup;
 import io.argosy.broker.state.command.PublishBatch;
@@ -24,7 +24,7 @@ final class StalledBackupRetentionTest {
     private static final int LOG_BYTES_MAX = 1_000_000;
     private static final int PERCENT = LOG_BYTES_MAX / 100;
 
-    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final LogRetention retention =
             leader.retention(LOG_BYTES_MAX, 2 * PERCENT, (deleted, full, then) -> then.run());
 

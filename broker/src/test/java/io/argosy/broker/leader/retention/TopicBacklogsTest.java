@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.CancelPendingMessage;
@@ -319,7 +319,7 @@ class TopicBacklogsTest {
 
     @Test
     void savedMessagesStayStoredAndUnreadAfterATrim() {
-        LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+        LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
         leader.commit(new RaiseFeatureLevel(now, Feature.RESERVES.level()));
         leader.commit(new CreateTopic(now, "orders", QUEUES, LONG_RETENTION));
         TopicBacklogs measured = new TopicBacklogs(leader.state, expired::contains, () -> 0);

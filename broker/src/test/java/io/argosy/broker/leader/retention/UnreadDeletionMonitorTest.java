@@ -3,7 +3,7 @@ package io.argosy.broker.leader.retention;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
@@ -26,7 +26,7 @@ class UnreadDeletionMonitorTest {
     private static final int ORDERS = 1;
 
     private final AtomicLong nanos = new AtomicLong();
-    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final UnreadDeletionMonitor monitor = monitor(nanos::get);
 
     private UnreadDeletionMonitor monitor(LongSupplier nanoClock) {

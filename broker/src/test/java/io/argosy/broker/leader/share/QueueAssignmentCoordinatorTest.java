@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.ManualTimers;
@@ -38,7 +38,7 @@ final class QueueAssignmentCoordinatorTest {
     private static final Duration MOMENT = Duration.ofMillis(1);
     private static final int READERS_OF_ALL_MAX = QueueAssignmentCoordinator.READERS_MAX + 10;
 
-    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final ManualTimers timers = new ManualTimers();
     private final Terms terms = new Terms();
     private final Set<String> groups = new HashSet<>();
@@ -83,7 +83,7 @@ final class QueueAssignmentCoordinatorTest {
         leader.commit(new CreateTopic(1, "orders", 4, Duration.ofDays(3)));
     }
 
-    private LeaderUnderTest.Answer ask(String member, Integer... held) {
+    private LeaderFixture.Answer ask(String member, Integer... held) {
         return ask(ShareQueuesRequest.newBuilder()
                 .setGroup("billing")
                 .setTopic("orders")
@@ -92,12 +92,12 @@ final class QueueAssignmentCoordinatorTest {
                 .addAllHeld(List.of(held)));
     }
 
-    private LeaderUnderTest.Answer ask(ShareQueuesRequest.Builder request) {
+    private LeaderFixture.Answer ask(ShareQueuesRequest.Builder request) {
         return send(request.build().toByteString());
     }
 
-    private LeaderUnderTest.Answer send(ByteString request) {
-        LeaderUnderTest.Answer answer = new LeaderUnderTest.Answer();
+    private LeaderFixture.Answer send(ByteString request) {
+        LeaderFixture.Answer answer = new LeaderFixture.Answer();
         long deadlineNanos = timers.nanoTime() + Duration.ofSeconds(3).toNanos();
         LeaderRpcHandler.reading(ShareQueuesRequest.parser(), new AssignmentHandler(shared))
                 .handle(new CallContext("client", caller, "", "JAVA", "", "", "", deadlineNanos, 0), request, answer);
@@ -105,7 +105,7 @@ final class QueueAssignmentCoordinatorTest {
         return answer;
     }
 
-    private static ShareQueuesResponse response(LeaderUnderTest.Answer answer) {
+    private static ShareQueuesResponse response(LeaderFixture.Answer answer) {
         assertThat(answer.completed).isTrue();
         try {
             return ShareQueuesResponse.parseFrom(answer.bytes().get(0));
@@ -114,7 +114,7 @@ final class QueueAssignmentCoordinatorTest {
         }
     }
 
-    private static List<Integer> queues(LeaderUnderTest.Answer answer) {
+    private static List<Integer> queues(LeaderFixture.Answer answer) {
         assertThat(response(answer).getStatus().getCode()).isEqualTo(Code.OK);
         return response(answer).getQueuesList();
     }
@@ -122,14 +122,14 @@ final class QueueAssignmentCoordinatorTest {
     @Test
     void aQueueIsGivenOnceItsReaderHasPutItDown() {
         assertThat(queues(ask("a"))).containsExactly(0, 1, 2, 3);
-        LeaderUnderTest.Answer first = ask("a", 0, 1, 2, 3);
+        LeaderFixture.Answer first = ask("a", 0, 1, 2, 3);
         assertThat(first.completed).isFalse();
 
-        LeaderUnderTest.Answer second = ask("b");
+        LeaderFixture.Answer second = ask("b");
         assertThat(queues(first)).containsExactly(0, 1);
         assertThat(second.completed).isFalse();
 
-        LeaderUnderTest.Answer third = ask("a", 0, 1);
+        LeaderFixture.Answer third = ask("a", 0, 1);
         assertThat(queues(second)).containsExactly(2, 3);
         assertThat(third.completed).isFalse();
     }
@@ -137,7 +137,7 @@ final class QueueAssignmentCoordinatorTest {
     @Test
     void anAnswerWithoutNewsComesWhenTheWaitIsOver() {
         ask("a");
-        LeaderUnderTest.Answer answer = ask("a", 0, 1, 2, 3);
+        LeaderFixture.Answer answer = ask("a", 0, 1, 2, 3);
 
         timers.advance(Duration.ofMillis(1_900));
         assertThat(answer.completed).isFalse();
@@ -149,7 +149,7 @@ final class QueueAssignmentCoordinatorTest {
     @Test
     void queuesThatATopicGetsAreGivenAtOnce() {
         ask("a");
-        LeaderUnderTest.Answer answer = ask("a", 0, 1, 2, 3);
+        LeaderFixture.Answer answer = ask("a", 0, 1, 2, 3);
 
         alter(6, TopicPermission.READ_WRITE);
         timers.advance(MOMENT);
@@ -159,7 +159,7 @@ final class QueueAssignmentCoordinatorTest {
 
     @Test
     void readersWaitForATopicThatIsNotThere() {
-        LeaderUnderTest.Answer answer = ask(ShareQueuesRequest.newBuilder()
+        LeaderFixture.Answer answer = ask(ShareQueuesRequest.newBuilder()
                 .setGroup("billing")
                 .setTopic("later")
                 .setMember("a")
@@ -199,7 +199,7 @@ final class QueueAssignmentCoordinatorTest {
     @Test
     void waitingMembersMoveToTheNextLeaderWhichAssignsNothingBeforeItKnowsAllReaders() {
         ask("a");
-        LeaderUnderTest.Answer waiting = ask("a", 0, 1, 2, 3);
+        LeaderFixture.Answer waiting = ask("a", 0, 1, 2, 3);
         terms.become(2, false);
         timers.advance(MOMENT);
         assertThat(waiting.notLeader).isTrue();
@@ -208,12 +208,12 @@ final class QueueAssignmentCoordinatorTest {
         terms.become(3, true);
         timers.advance(MOMENT);
         assertThat(ask("a", 0, 1).completed).isFalse();
-        LeaderUnderTest.Answer other = ask("b");
+        LeaderFixture.Answer other = ask("b");
         assertThat(other.completed).isFalse();
         timers.advance(Duration.ofSeconds(3));
         assertThat(queues(other)).isEmpty();
 
-        LeaderUnderTest.Answer waits = ask("b");
+        LeaderFixture.Answer waits = ask("b");
         assertThat(waits.completed).isFalse();
         // All queues have a reader now: the one without may have its share.
         assertThat(queues(ask("c", 2, 3))).containsExactly(2);

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.tuple;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Timestamp;
 import io.argosy.broker.BatchWrites;
-import io.argosy.broker.LeaderUnderTest;
-import io.argosy.broker.LeaderUnderTest.Answer;
+import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.LeaderFixture.Answer;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.ErrorCode;
@@ -59,7 +59,7 @@ class CompactPendingMessagesTest {
             new CallContext("c", new AuthenticationResult("shop", ""), "", "JAVA", "5", "", "grpc-java", 0, 0);
 
     private final InMemoryStateStore store = new InMemoryStateStore();
-    private LeaderUnderTest leader = new LeaderUnderTest(store);
+    private LeaderFixture leader = new LeaderFixture(store);
     private ResourceAuthorizer access = ALLOW_ALL;
 
     private Outcome<Long> send(long sequence, long... dueMillis) {
@@ -170,7 +170,7 @@ class CompactPendingMessagesTest {
     void aBatchThatComesAgainAtTheNextLeaderHasTheSameTickets() {
         long first = hold(0, 0, 0);
 
-        leader = new LeaderUnderTest(store.crash(), leader.raft.entries());
+        leader = new LeaderFixture(store.crash(), leader.raft.entries());
 
         assertThat(send(1, 0, 0, 0)).isEqualTo(new Outcome.Done<>(first));
         assertThat(leader.waiting.totals().messages()).isEqualTo(3);

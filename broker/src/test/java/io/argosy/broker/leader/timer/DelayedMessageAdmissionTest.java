@@ -2,7 +2,7 @@ package io.argosy.broker.leader.timer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PendingReleaseCondition;
@@ -22,7 +22,7 @@ class DelayedMessageAdmissionTest {
 
     private static final int BYTES = 100;
 
-    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
 
     private void hold(int count) {
         long now = leader.clock.millis();

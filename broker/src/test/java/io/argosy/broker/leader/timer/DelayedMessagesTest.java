@@ -8,8 +8,8 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import com.google.protobuf.Timestamp;
-import io.argosy.broker.LeaderUnderTest;
-import io.argosy.broker.LeaderUnderTest.Answer;
+import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.LeaderFixture.Answer;
 import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.LeaderMemoryBudget.Use;
@@ -70,7 +70,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DelayedMessagesTest implements LeadershipView {
 
     private InMemoryStateStore store = new InMemoryStateStore();
-    private LeaderUnderTest leader = new LeaderUnderTest(store);
+    private LeaderFixture leader = new LeaderFixture(store);
     private final List<Task> tasks = new ArrayList<>();
     private final List<Runnable> leadershipListeners = new ArrayList<>();
     private long tasksGiven;
@@ -90,7 +90,7 @@ class DelayedMessagesTest implements LeadershipView {
         return this;
     }
 
-    /** The time is the clock of {@link LeaderUnderTest}. */
+    /** The time is the clock of {@link LeaderFixture}. */
     private void begin() {
         DelayedMessageScheduler made = new DelayedMessageScheduler(
                 leader.proposals,
@@ -149,7 +149,7 @@ class DelayedMessagesTest implements LeadershipView {
         tasks.clear();
         leadershipListeners.clear();
         store = store.crash();
-        leader = new LeaderUnderTest(store, leader.raft.entries());
+        leader = new LeaderFixture(store, leader.raft.entries());
         leader.nowMillis.set(now);
         term++;
         begin();
@@ -319,7 +319,7 @@ class DelayedMessagesTest implements LeadershipView {
         raise();
         RecallHandle id = RecallHandle.decode(half("a")).orElseThrow();
         List<LogEntry> log = leader.raft.entries();
-        LeaderUnderTest elected = new LeaderUnderTest(new InMemoryStateStore(), log.subList(0, log.size() - 1));
+        LeaderFixture elected = new LeaderFixture(new InMemoryStateStore(), log.subList(0, log.size() - 1));
         Queue<Runnable> work = new ArrayDeque<>();
         List<TransactionResolver.EndResult> answers = new ArrayList<>();
 
@@ -788,8 +788,8 @@ class DelayedMessagesTest implements LeadershipView {
     void messagesFromASnapshotAreDeliveredWhenTheReplicaLeadsAgain(@TempDir Path snapshot) throws IOException {
         raise();
         handle("first", 60_000);
-        LeaderUnderTest cutOff = leader;
-        leader = new LeaderUnderTest(new InMemoryStateStore(), cutOff.raft.entries());
+        LeaderFixture cutOff = leader;
+        leader = new LeaderFixture(new InMemoryStateStore(), cutOff.raft.entries());
         handle("brought", 1_000);
         leader.store.snapshot(snapshot);
         List<LogEntry> itsLog = leader.raft.entries();

@@ -2,7 +2,7 @@ package io.argosy.broker.leader.timer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.broker.state.command.CreateTopic;
@@ -35,7 +35,7 @@ class DueBacklogTest implements LeadershipView, ScheduledTaskThread {
     private record Task(long atMillis, Runnable action) {}
 
     private final List<Task> tasks = new ArrayList<>();
-    private final LeaderUnderTest leader = new LeaderUnderTest(counting(new InMemoryStateStore()));
+    private final LeaderFixture leader = new LeaderFixture(counting(new InMemoryStateStore()));
     private long rowsScanned;
     private boolean producersSend;
     private long sendCount;

@@ -2,7 +2,7 @@ package io.argosy.broker.leader.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import java.time.Duration;
@@ -12,7 +12,7 @@ class PreUpgradeDataCheckTest {
 
     private static final long STARTED = 1_000;
 
-    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
 
     private boolean usedEarlier() {
         return new PreUpgradeDataCheck(leader.topics, leader.messageLog, STARTED).getAsBoolean();

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.broker.leader.retention.SavingLeader;
 import io.argosy.broker.log.MessageLog;
@@ -85,7 +85,7 @@ class MessageSearchTest {
     /** Keys of messages that wait, which is what a scan of their family visits. */
     private final AtomicLong visited = new AtomicLong();
 
-    private final LeaderUnderTest leader = new LeaderUnderTest(counting(new InMemoryStateStore(), visited));
+    private final LeaderFixture leader = new LeaderFixture(counting(new InMemoryStateStore(), visited));
     private final FaultyLog log = new FaultyLog(leader.raft.log());
     private final MessageLog messageLog = new MessageLog(() -> log);
     private Optional<LogIndexer> indexer = Optional.empty();
@@ -595,7 +595,7 @@ class MessageSearchTest {
     }
 
     /** Returns the tickets of these half messages, sent in one entry. */
-    private List<Long> hold(LeaderUnderTest at, int... numbers) {
+    private List<Long> hold(LeaderFixture at, int... numbers) {
         long now = at.nowMillis.get();
         List<byte[]> messages = IntStream.of(numbers)
                 .mapToObj(number -> Message.newBuilder()
@@ -640,7 +640,7 @@ class MessageSearchTest {
                 .extracting(MessageHistory.Event::what)
                 .containsExactly(MessageHistory.EventType.WAITS_FOR_COMMIT, MessageHistory.EventType.WITHDRAWN);
         leader.machine.flush();
-        assertThat(hold(new LeaderUnderTest(leader.store, leader.raft.entries()), 1, 2, 3, 4, 5))
+        assertThat(hold(new LeaderFixture(leader.store, leader.raft.entries()), 1, 2, 3, 4, 5))
                 .as("after a restart")
                 .isEqualTo(tickets);
     }

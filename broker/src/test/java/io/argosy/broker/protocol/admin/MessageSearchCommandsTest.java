@@ -3,7 +3,7 @@ package io.argosy.broker.protocol.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.access.AccessAuditor;
 import io.argosy.broker.log.search.MessageHistory;
 import io.argosy.broker.log.search.MessageSearch;
@@ -35,7 +35,7 @@ class MessageSearchCommandsTest {
     private static final AdminCaller SOMEONE = new AdminCaller(
             "", "admin", "127.0.0.1:1", true, false, AccessTable.ofPermissions(ClusterSettings.getDefaultInstance()));
 
-    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
 
     private MessageSearchCommands commands(Supplier<MessageSearch.Page> search) {
         return new MessageSearchCommands(

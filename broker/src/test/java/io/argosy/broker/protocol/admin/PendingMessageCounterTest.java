@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.protocol.admin.PendingMessageCounter.Accuracy;
 import io.argosy.broker.protocol.admin.PendingMessageCounter.DelayedCount;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
@@ -27,7 +27,7 @@ final class PendingMessageCounterTest {
 
     private static final long HOUR_MILLIS = 3_600_000;
 
-    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final PendingMessageCounter counts = new PendingMessageCounter(leader.waiting, 1);
 
     @BeforeEach

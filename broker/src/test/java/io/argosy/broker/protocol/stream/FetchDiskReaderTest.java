@@ -3,7 +3,7 @@ package io.argosy.broker.protocol.stream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PublishMultiQueue;
@@ -25,7 +25,7 @@ class FetchDiskReaderTest {
 
     private static final int ENTRIES_PER_READ = 4;
 
-    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final MultiQueueEntryCache cache = new MultiQueueEntryCache();
     private final ByteBuffer buffer = ByteBuffer.allocateDirect(4096);
     private int entriesRead;

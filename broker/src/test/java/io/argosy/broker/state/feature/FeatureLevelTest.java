@@ -3,7 +3,7 @@ package io.argosy.broker.state.feature;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.store.InMemoryStateStore;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 final class FeatureLevelTest {
 
     private final InMemoryStateStore store = new InMemoryStateStore();
-    private final LeaderUnderTest leader = new LeaderUnderTest(store);
+    private final LeaderFixture leader = new LeaderFixture(store);
 
     @Test
     void nothingIsWrittenBeforeTheLevelRises() {

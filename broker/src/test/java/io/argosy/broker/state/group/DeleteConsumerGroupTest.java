@@ -3,7 +3,7 @@ package io.argosy.broker.state.group;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.RetainedFilter;
@@ -21,9 +21,9 @@ import org.junit.jupiter.api.Test;
 final class DeleteConsumerGroupTest {
 
     private final InMemoryStateStore store = new InMemoryStateStore();
-    private final LeaderUnderTest leader = new LeaderUnderTest(store);
+    private final LeaderFixture leader = new LeaderFixture(store);
 
-    private void read(LeaderUnderTest by, String group) {
+    private void read(LeaderFixture by, String group) {
         GroupQueueKey queue = new GroupQueueKey(group, 1, 0);
         by.commit(new UpdateConsumerProgress(
                 2,
@@ -51,11 +51,11 @@ final class DeleteConsumerGroupTest {
         assertThat(leader.progress.groups()).isEmpty();
         assertThat(rows(Family.PROGRESS) + rows(Family.GROUPS)).isZero();
         store.flush();
-        LeaderUnderTest restarted = new LeaderUnderTest(store.crash(), leader.raft.entries());
+        LeaderFixture restarted = new LeaderFixture(store.crash(), leader.raft.entries());
         read(restarted, "readers");
         assertThat(restarted.progress.group("readers").orElseThrow().groupId()).isEqualTo(2);
         assertThat(restarted.progress.handlesFrom("readers")).isEqualTo(77);
-        assertThat(new LeaderUnderTest(restarted.store).progress.handlesFrom("readers"))
+        assertThat(new LeaderFixture(restarted.store).progress.handlesFrom("readers"))
                 .isEqualTo(77);
     }
 
@@ -74,7 +74,7 @@ final class DeleteConsumerGroupTest {
         leader.commit(new DeleteTopicProgress(4, "readers", 1));
         leader.commit(new DeleteTopicProgress(4, "nobody", 1));
 
-        for (ConsumerGroupTable progress : List.of(leader.progress, new LeaderUnderTest(store).progress)) {
+        for (ConsumerGroupTable progress : List.of(leader.progress, new LeaderFixture(store).progress)) {
             assertThat(progress.groups()).containsExactly("others", "readers");
             assertThat(progress.copyOf(forgotten)).isEmpty();
             assertThat(progress.keptFilters("readers", 1)).isEmpty();
@@ -84,7 +84,7 @@ final class DeleteConsumerGroupTest {
                     .containsExactly("others");
         }
         read(leader, "readers");
-        assertThat(new LeaderUnderTest(store).progress.copyOf(forgotten)).isPresent();
+        assertThat(new LeaderFixture(store).progress.copyOf(forgotten)).isPresent();
     }
 
     @Test
@@ -100,7 +100,7 @@ final class DeleteConsumerGroupTest {
         leader.commit(new StoreConsumerFilters(8, "readers", 1, List.of(new RetainedFilter(false, "paid", 9))));
         store.flush();
 
-        LeaderUnderTest restarted = new LeaderUnderTest(store.crash(), leader.raft.entries());
+        LeaderFixture restarted = new LeaderFixture(store.crash(), leader.raft.entries());
 
         assertThat(restarted.progress.groups()).containsExactly("readers");
         assertThat(restarted.progress.keptFilters("readers", 1))
@@ -111,7 +111,7 @@ final class DeleteConsumerGroupTest {
         assertThat(restarted.progress.keptFilters("readers", 2)).isEmpty();
         restarted.commit(new DeleteConsumerGroup(12, "readers", 77, 0));
         assertThat(restarted.progress.keptFilters("readers", 1)).isEmpty();
-        assertThat(new LeaderUnderTest(restarted.store).progress.keptFilters("readers", 1))
+        assertThat(new LeaderFixture(restarted.store).progress.keptFilters("readers", 1))
                 .isEmpty();
     }
 

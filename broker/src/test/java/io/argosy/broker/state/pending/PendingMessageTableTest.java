@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.CancelPendingMessage;
@@ -50,10 +50,10 @@ class PendingMessageTableTest {
     private static final long HALF = 0;
     private static final int IN_LOG = Feature.WAITING_IN_LOG.level();
 
-    private final LeaderUnderTest leader = leader(IN_LOG);
+    private final LeaderFixture leader = leader(IN_LOG);
 
-    private static LeaderUnderTest leader(int level) {
-        LeaderUnderTest made = new LeaderUnderTest(new InMemoryStateStore());
+    private static LeaderFixture leader(int level) {
+        LeaderFixture made = new LeaderFixture(new InMemoryStateStore());
         made.commit(new RaiseFeatureLevel(NOW, level));
         made.commit(new CreateTopic(NOW, "bills", 1, Duration.ofDays(3)));
         return made;
@@ -78,11 +78,11 @@ class PendingMessageTableTest {
         return PendingMessage.ticket(leader.commit(hold(NOW, name, untils)), 0);
     }
 
-    private static PendingMessage whole(LeaderUnderTest at, long ticket) {
+    private static PendingMessage whole(LeaderFixture at, long ticket) {
         return at.waiting.find(ticket).flatMap(at.bodies::withBytes).orElseThrow();
     }
 
-    private static void release(LeaderUnderTest at, long nowMillis, PendingMessage message) {
+    private static void release(LeaderFixture at, long nowMillis, PendingMessage message) {
         PendingEnqueueBatcher releases =
                 new PendingEnqueueBatcher(nowMillis, (release, messages) -> at.commit(release));
         releases.add(message);
@@ -96,7 +96,7 @@ class PendingMessageTableTest {
                 List.of());
     }
 
-    private static List<String> delivered(LeaderUnderTest at) {
+    private static List<String> delivered(LeaderFixture at) {
         return at.messages(1, 0).stream()
                 .map(stored -> UTF_8.decode(stored.bytes().duplicate()).toString())
                 .toList();
@@ -254,7 +254,7 @@ class PendingMessageTableTest {
     @ValueSource(ints = {1, 2, 3, 4})
     void bothWaysShowTheSameAndRunsChangeNothing(int seed) {
         Random random = new Random(seed);
-        LeaderUnderTest model = leader(IN_LOG - 1);
+        LeaderFixture model = leader(IN_LOG - 1);
         List<PendingMessage> all = new ArrayList<>();
         for (int step = 0; step < 300; step++) {
             long now = NOW + step;
@@ -305,7 +305,7 @@ class PendingMessageTableTest {
         assertThat(follower.queues().trimIndex()).isEqualTo(leader.queues.trimIndex());
     }
 
-    private static List<Optional<PendingMessage>> seen(LeaderUnderTest at, DueTicket halvesFrom, long dueBeforeMillis) {
+    private static List<Optional<PendingMessage>> seen(LeaderFixture at, DueTicket halvesFrom, long dueBeforeMillis) {
         List<DueTicket> dues = new ArrayList<>();
         at.waiting.scanHalves(halvesFrom, Long.MAX_VALUE, dues::add);
         at.waiting.scan(0, dueBeforeMillis, dues::add);

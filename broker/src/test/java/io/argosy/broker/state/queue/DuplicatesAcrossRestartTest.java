@@ -3,7 +3,7 @@ package io.argosy.broker.state.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.state.store.RocksStateStore;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.Resource;
@@ -33,7 +33,7 @@ class DuplicatesAcrossRestartTest {
                 .build();
     }
 
-    private static long send(LeaderUnderTest leader, int id) {
+    private static long send(LeaderFixture leader, int id) {
         return leader.send(request(id)).getEntries(0).getOffset();
     }
 
@@ -46,7 +46,7 @@ class DuplicatesAcrossRestartTest {
     void idsFlushedAndIdsReplayedAreStillKnown() {
         List<LogEntry> log;
         try (RocksStateStore store = open()) {
-            LeaderUnderTest leader = new LeaderUnderTest(store);
+            LeaderFixture leader = new LeaderFixture(store);
             for (int id = 0; id < 60; id++) {
                 assertThat(send(leader, id)).isEqualTo(id / 3);
                 if (id == 29) {
@@ -58,7 +58,7 @@ class DuplicatesAcrossRestartTest {
 
         try (RocksStateStore store = open()) {
             assertThat(store.appliedIndex()).isEqualTo(31);
-            LeaderUnderTest leader = new LeaderUnderTest(store, log);
+            LeaderFixture leader = new LeaderFixture(store, log);
             for (int id = 0; id < 60; id++) {
                 assertThat(send(leader, id)).isEqualTo(id / 3);
             }
@@ -70,7 +70,7 @@ class DuplicatesAcrossRestartTest {
     void idsOutsideTheWindowAreNotLoaded() {
         List<LogEntry> log;
         try (RocksStateStore store = open()) {
-            LeaderUnderTest leader = new LeaderUnderTest(store);
+            LeaderFixture leader = new LeaderFixture(store);
             for (int id = 0; id < 300; id++) {
                 send(leader, id);
                 leader.nowMillis.addAndGet(500);
@@ -80,7 +80,7 @@ class DuplicatesAcrossRestartTest {
         }
 
         try (RocksStateStore store = open()) {
-            LeaderUnderTest leader = new LeaderUnderTest(store, log);
+            LeaderFixture leader = new LeaderFixture(store, log);
             leader.nowMillis.addAndGet(299 * 500);
             assertThat(send(leader, 299)).isEqualTo(99);
             assertThat(send(leader, 182)).isEqualTo(60);
@@ -99,7 +99,7 @@ class DuplicatesAcrossRestartTest {
                 .build();
         List<LogEntry> log;
         try (RocksStateStore store = open()) {
-            LeaderUnderTest leader = new LeaderUnderTest(store);
+            LeaderFixture leader = new LeaderFixture(store);
             assertThat(leader.send(three).getEntriesList())
                     .extracting(SendResultEntry::getOffset)
                     .containsExactly(0L, 1L, 2L);
@@ -108,7 +108,7 @@ class DuplicatesAcrossRestartTest {
         }
 
         try (RocksStateStore store = open()) {
-            assertThat(new LeaderUnderTest(store, log).send(three).getEntriesList())
+            assertThat(new LeaderFixture(store, log).send(three).getEntriesList())
                     .extracting(SendResultEntry::getOffset)
                     .containsExactly(0L, 1L, 2L);
         }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
@@ -37,7 +37,7 @@ class QueueIndexTest {
     private static final int TOPIC = 1;
 
     private final InMemoryStateStore store = new InMemoryStateStore();
-    private final LeaderUnderTest leader = new LeaderUnderTest(store);
+    private final LeaderFixture leader = new LeaderFixture(store);
 
     private long publish(int queueId, long timeMillis, int count) {
         return leader.commit(batch(TOPIC, queueId, timeMillis, count));
@@ -247,7 +247,7 @@ class QueueIndexTest {
         leader.commit(new TrimLog(20, 1));
         store.flush();
 
-        LeaderUnderTest restarted = new LeaderUnderTest(store.crash(), leader.raft.entries());
+        LeaderFixture restarted = new LeaderFixture(store.crash(), leader.raft.entries());
 
         assertThat(restarted.queues.minOffset(TOPIC, 0)).isEqualTo(6);
         assertThat(restarted.queues.maxOffset(TOPIC, 0)).isEqualTo(6);
@@ -266,7 +266,7 @@ class QueueIndexTest {
         leader.commit(new TrimLog(40, second));
         assertThat(leader.queues.minOffset(TOPIC, 0)).isEqualTo(6);
 
-        LeaderUnderTest inOneRun = new LeaderUnderTest(store.crash(), leader.raft.entries());
+        LeaderFixture inOneRun = new LeaderFixture(store.crash(), leader.raft.entries());
 
         assertThat(inOneRun.queues.minOffset(TOPIC, 0)).isEqualTo(6);
     }
@@ -316,7 +316,7 @@ class QueueIndexTest {
         publish(0, 10, 3);
         store.flush();
         AtomicInteger searches = new AtomicInteger();
-        LeaderUnderTest restarted = new LeaderUnderTest(
+        LeaderFixture restarted = new LeaderFixture(
                 counting(StateStore.class, store, "scanBackwards", searches), leader.raft.entries());
         searches.set(0); // Others look for their last rows at a start.
 

@@ -2,7 +2,7 @@ package io.argosy.broker.state.release;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.ConditionalEnqueue;
 import io.argosy.broker.state.command.CreateTopic;
@@ -35,7 +35,7 @@ class ConditionalEnqueueApplierTest {
     private static final GroupQueueKey QUEUE = new GroupQueueKey("g", 1, 0);
 
     private final InMemoryStateStore store = new InMemoryStateStore();
-    private final LeaderUnderTest leader = new LeaderUnderTest(store);
+    private final LeaderFixture leader = new LeaderFixture(store);
 
     @BeforeEach
     void handOutAMessage() {
@@ -112,7 +112,7 @@ class ConditionalEnqueueApplierTest {
         QueueProgress progress = leader.progress.copyOf(QUEUE).orElseThrow();
         assertThat(progress.isAcked(1)).isTrue();
         assertThat(progress.isAcked(0)).isFalse();
-        assertThat(new LeaderUnderTest(store.crash(), leader.raft.entries()).progress.copyOf(QUEUE))
+        assertThat(new LeaderFixture(store.crash(), leader.raft.entries()).progress.copyOf(QUEUE))
                 .contains(progress);
     }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
@@ -208,7 +208,7 @@ class BrokerStateMachineTest {
     @Test
     @Tag("R59")
     void entryTimeNeverGoesBack() {
-        LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+        LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
         leader.commit(new CreateTopic(1000, "t", 1, Duration.ofHours(1)));
         leader.commit(batch(1, 0, 500, ClientHash.NONE, "id"));
 
@@ -221,7 +221,7 @@ class BrokerStateMachineTest {
     @Test
     @Tag("R60")
     void anEntryThatNobodyKnowsStopsTheReplica() {
-        LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+        LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
         ByteBuffer unknownKind = ByteBuffer.allocate(10).put(0, (byte) 99);
         ByteBuffer noApplier = ByteBuffer.allocate(10).put(0, Command.Kind.CONSUME.code());
         ByteBuffer unknownVersion =
@@ -235,7 +235,7 @@ class BrokerStateMachineTest {
 
     @Test
     void aGapInTheLogStopsTheReplica() {
-        LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+        LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
 
         assertThatThrownBy(
                         () -> leader.machine.apply(List.of(LogEntry.of(2, 1, EntryType.NOOP, ByteBuffer.allocate(0)))))
@@ -244,7 +244,7 @@ class BrokerStateMachineTest {
 
     @Test
     void readersAreToldOnceItCanBeRead() {
-        LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+        LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
         List<String> told = new ArrayList<>();
         leader.queues.onAdvance((topicId, queueId, end) ->
                 told.add(topicId + "/" + queueId + ":" + end + "=" + leader.queues.maxOffset(topicId, queueId)));

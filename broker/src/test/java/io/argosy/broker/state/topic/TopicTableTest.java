@@ -5,7 +5,7 @@ import static io.argosy.broker.BrokerFixtures.topicView;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
@@ -32,7 +32,7 @@ class TopicTableTest {
 
     private final InMemoryStateStore store = new InMemoryStateStore();
     private long applied;
-    private final LeaderUnderTest leader = new LeaderUnderTest(store);
+    private final LeaderFixture leader = new LeaderFixture(store);
 
     private TopicCommandOutcome create(String name, int queueCount) {
         return leader.commit(new CreateTopic(1, name, queueCount, HOUR), TopicCommandOutcome.class);
@@ -67,7 +67,7 @@ class TopicTableTest {
         store.flush();
 
         assertThat(told).containsExactly(1L);
-        LeaderUnderTest restarted = new LeaderUnderTest(store.crash(), leader.raft.entries());
+        LeaderFixture restarted = new LeaderFixture(store.crash(), leader.raft.entries());
         assertThat(restarted.topics.stage()).isEqualTo(BrokerGroupStage.LEAVING);
         assertThat(restarted.topics.version()).isEqualTo(1);
     }
@@ -120,7 +120,7 @@ class TopicTableTest {
         delete("topic7");
         store.flush();
 
-        LeaderUnderTest restarted = new LeaderUnderTest(store.crash(), leader.raft.entries());
+        LeaderFixture restarted = new LeaderFixture(store.crash(), leader.raft.entries());
 
         assertThat(restarted.topics.all()).isEqualTo(leader.topics.all()).hasSize(49);
         assertThat(restarted.topics.version()).isEqualTo(51);

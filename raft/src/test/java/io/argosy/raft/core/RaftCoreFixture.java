@@ -29,7 +29,7 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 
 /** One core, driven by hand: its messages are collected, its disk writes wait until the test completes them. */
-final class CoreUnderTest {
+final class RaftCoreFixture {
 
     static final long MILLI = 1_000_000;
     static final ReplicaId ONE = new ReplicaId(1);
@@ -46,7 +46,7 @@ final class CoreUnderTest {
     long applyIndex;
     private long nowNanos = 1_000 * MILLI;
 
-    CoreUnderTest(RaftCoreConfig config, RestoredRaftState restored) {
+    RaftCoreFixture(RaftCoreConfig config, RestoredRaftState restored) {
         self = config.self();
         core = new RaftCore(config, restored, new SplittableRandom(1), nowNanos);
     }
@@ -91,13 +91,13 @@ final class CoreUnderTest {
                 true);
     }
 
-    static CoreUnderTest of(ReplicaId self, int voters, long term, long... entryTerms) {
-        return new CoreUnderTest(config(self), restored(voters, term, entryTerms));
+    static RaftCoreFixture of(ReplicaId self, int voters, long term, long... entryTerms) {
+        return new RaftCoreFixture(config(self), restored(voters, term, entryTerms));
     }
 
     /** Leader of three in term 1: entry 1 is the membership, entry 2 its no-op; streams open, nothing answered yet. */
-    static CoreUnderTest leaderOfThree() {
-        CoreUnderTest one = of(ONE, 3, 0, 0);
+    static RaftCoreFixture leaderOfThree() {
+        RaftCoreFixture one = of(ONE, 3, 0, 0);
         one.core.peerReset(TWO, 12);
         one.core.peerReset(THREE, 13);
         one.elect(TWO);
@@ -105,8 +105,8 @@ final class CoreUnderTest {
     }
 
     /** As {@link #leaderOfThree}, with the no-op durable and committed everywhere. */
-    static CoreUnderTest establishedLeader() {
-        CoreUnderTest one = leaderOfThree();
+    static RaftCoreFixture establishedLeader() {
+        RaftCoreFixture one = leaderOfThree();
         one.settle();
         one.accept(TWO, 12, one.core.lastIndex());
         one.accept(THREE, 13, one.core.lastIndex());
@@ -116,7 +116,7 @@ final class CoreUnderTest {
     }
 
     /** Follower of leader 2 in the term. */
-    CoreUnderTest following(long term) {
+    RaftCoreFixture following(long term) {
         receive(TWO, new RaftMessage.Heartbeat(term, 0, 0, 0));
         settle();
         sent.clear();

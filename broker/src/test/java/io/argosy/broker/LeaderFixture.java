@@ -62,7 +62,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
 /** The replicated state of a broker on a group of one, with a clock that stands still. */
-public final class LeaderUnderTest {
+public final class LeaderFixture {
 
     public static final String CLIENT = "client-1";
 
@@ -94,12 +94,12 @@ public final class LeaderUnderTest {
     /** Whose client sends; empty if it has no access key. */
     public String user = "";
 
-    public LeaderUnderTest(StateStore store) {
+    public LeaderFixture(StateStore store) {
         this(store, List.of());
     }
 
     /** A process that finds this store and this log. */
-    public LeaderUnderTest(StateStore store, List<LogEntry> log) {
+    public LeaderFixture(StateStore store, List<LogEntry> log) {
         this.store = store;
         state = ReplicatedState.of(store);
         features = state.features();
