@@ -299,6 +299,7 @@ final class BrokerListenerWiring {
                 stored,
                 replica.rights,
                 ground.secret,
+                registration.registrar::whenTopicsRegistered,
                 new AdminDependencies.ProcessControls(
                         raft::drain,
                         request -> reloading.reload(request.getMayDelete()),

@@ -236,15 +236,22 @@ final class AdminCall<A> {
     }
 
     /**
-     * Proposes the command if this replica is the leader, and otherwise forwards the request to the leader.
+     * Proposes the command if this replica is the leader, and otherwise forwards the request to the leader. If
+     * topics have changed, the response waits for the name servers, so that the caller's next route shows the change.
      *
      * @param type the class of the command's result
      * @param applied converts the result to the response; runs on the applier thread
      */
     <R> void change(Command command, Class<R> type, Function<R, A> applied) {
+        long topicsVersion = dependencies.topics().version();
         dependencies.leading().proposals().propose(command, type, outcome -> {
             if (outcome instanceof CommandProposer.Outcome.Done<R> done) {
-                respond(applied.apply(done.result()));
+                A response = applied.apply(done.result());
+                if (dependencies.topics().version() == topicsVersion) {
+                    respond(response);
+                } else {
+                    dependencies.afterRegistration().execute(() -> respond(response));
+                }
             } else if (outcome instanceof CommandProposer.Outcome.NotLeader<R> notLeader) {
                 forward(notLeader.leader());
             } else if (outcome instanceof CommandProposer.Outcome.Busy<R> busy) {

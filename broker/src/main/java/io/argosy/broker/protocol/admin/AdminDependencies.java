@@ -18,6 +18,7 @@ import io.argosy.raft.RaftNode;
 import io.argosy.wire.auth.ClusterSecret;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -30,6 +31,7 @@ import java.util.function.Supplier;
  * @param askedTransactions the number of status checks sent for each open transaction
  * @param messages searches the messages stored on this replica
  * @param cluster the cluster secret, which decrypts the users' secrets
+ * @param afterRegistration runs a task once the name servers know the current topics, or after a short timeout
  */
 public record AdminDependencies(
         String groupName,
@@ -42,6 +44,7 @@ public record AdminDependencies(
         MessageLookup messages,
         ClientAuthorizer rights,
         ClusterSecret cluster,
+        Executor afterRegistration,
         ProcessControls controls) {
 
     /**

@@ -20,6 +20,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -140,19 +141,26 @@ public final class NameServerRegistrar implements AutoCloseable {
      * task runs on the registrar thread.
      */
     public void whenRegistered(String topic, int queueCount, Runnable task) {
-        thread.execute(() -> checkRegistration(topic, queueCount, task, REGISTRATION_CHECKS));
+        BooleanSupplier registered = () -> topics.topic(topic).filter(known -> known.queueCount() >= queueCount).isPresent() && isAcknowledged(topics.version());
+        thread.execute(() -> checkRegistration(registered, task, REGISTRATION_CHECKS));
     }
 
-    private void checkRegistration(String topic, int queueCount, Runnable task, int checksLeft) {
-        boolean registered = topics.topic(topic)
-                        .filter(known -> known.queueCount() >= queueCount)
-                        .isPresent()
-                && links.stream().noneMatch(link -> link.isBehind(topics.version()));
-        if (registered || checksLeft == 0) {
+    /** Like {@link #whenRegistered}, for all topic changes that this replica has applied so far. */
+    public void whenTopicsRegistered(Runnable task) {
+        long version = topics.version();
+        thread.execute(() -> checkRegistration(() -> isAcknowledged(version), task, REGISTRATION_CHECKS));
+    }
+
+    private boolean isAcknowledged(long topicsVersion) {
+        return links.stream().noneMatch(link -> link.isBehind(topicsVersion));
+    }
+
+    private void checkRegistration(BooleanSupplier registered, Runnable task, int checksLeft) {
+        if (registered.getAsBoolean() || checksLeft == 0) {
             task.run();
         } else {
             var unused = thread.schedule(
-                    () -> checkRegistration(topic, queueCount, task, checksLeft - 1),
+                    () -> checkRegistration(registered, task, checksLeft - 1),
                     REGISTRATION_CHECK_MILLIS,
                     TimeUnit.MILLISECONDS);
         }

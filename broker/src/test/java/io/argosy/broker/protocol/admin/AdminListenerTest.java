@@ -1,8 +1,12 @@
 package io.argosy.broker.protocol.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.auth.PeerProver;
@@ -21,7 +25,10 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,39 +36,61 @@ class AdminListenerTest {
 
     private static final ClusterSecret SECRET = WatchedParts.SECRET;
 
-    @TempDir
-    Path folder;
+    private WatchedParts watched;
+    private AdminListener listener;
+    private ManagedChannel channel;
 
-    /** Network threads carry heartbeats: of whatever a command looks at, nothing may be looked at there. */
-    @Test
-    void noCommandRunsOnANetworkThread() throws Exception {
+    @BeforeEach
+    void connect(@TempDir Path folder) throws Exception {
         SecureRandom random = new SecureRandom();
         PeerProver prover = new PeerProver(SECRET, "test/1", random, Duration.ofSeconds(60));
-        WatchedParts watched = new WatchedParts(folder);
-        AdminListener listener = new AdminListener(
+        watched = new WatchedParts(folder);
+        listener = new AdminListener(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 watched.parts(),
                 replica -> Optional.empty(),
                 new PeerAuthenticator(SECRET, random, System::nanoTime),
                 prover,
                 InstantSource.system());
-        ManagedChannel channel =
+        channel =
                 prover.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), listener.port()), 1 << 20);
-        try {
-            prover.prove(channel).get(60, TimeUnit.SECONDS);
+prover.prove(channel).get(60, TimeUnit.SECONDS);
+    }
+
+    @AfterEach
+    void close() throws InterruptedException {
+            channel.shutdownNow().awaitTermination(60, TimeUnit.SECONDS);
+            listener.close();
+            watched.close();
+    }
+
+    /** Network threads carry heartbeats, so a command must not block them. */
+    @Test
+    void noCommandRunsOnANetworkThread() throws Exception {
             for (MethodDescriptor<?, ?> method :
                     AdminGrpc.getServiceDescriptor().getMethods()) {
                 if (!method.equals(AdminGrpc.getRaiseFeaturesMethod())) { // waits for the others
                     ended(channel, method).get(60, TimeUnit.SECONDS);
                 }
             }
-        } finally {
-            channel.shutdownNow().awaitTermination(60, TimeUnit.SECONDS);
-            listener.close();
-            watched.close();
-        }
 
         assertThat(watched.threads()).hasSizeGreaterThan(5).allMatch(thread -> thread.startsWith("admin-"));
+    }
+
+    @Test
+    void topicChangesSucceedOnlyAfterTheNameServersKnowThem() throws Exception {
+        var admin = AdminGrpc.newFutureStub(channel);
+
+        assertWaitsForRegistration(admin.createTopic(CreateTopicRequest.newBuilder().setName("orders").setQueueCount(1).build()));
+        assertWaitsForRegistration(admin.alterTopic(AlterTopicRequest.newBuilder().setName("orders").setQueueCount(2).build()));
+        assertWaitsForRegistration(admin.deleteTopic(DeleteTopicRequest.newBuilder().setName("orders").build()));
+    }
+
+    private void assertWaitsForRegistration(Future<?> response) {
+        await().until(() -> response.isDone() || !watched.awaitingRegistration.isEmpty());
+        assertThat(response).isNotDone();
+        watched.awaitingRegistration.remove().run();
+        assertThat(response).succeedsWithin(Duration.ofSeconds(60));
     }
 
     private static <Q, A> CompletableFuture<Status> ended(ManagedChannel channel, MethodDescriptor<Q, A> method) {

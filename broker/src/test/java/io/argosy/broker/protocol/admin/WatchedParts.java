@@ -21,7 +21,9 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.LinkedBlockingQueue;
 
 /**
  * What operators' calls look at, of a broker without topics and groups: notes the threads on which parts of it are
@@ -37,6 +39,7 @@ final class WatchedParts implements AutoCloseable {
     private final Set<String> threads = ConcurrentHashMap.newKeySet();
 
     private final LoneLeader leader;
+    final BlockingQueue<Runnable> awaitingRegistration = new LinkedBlockingQueue<>();
     private final AdminDependencies parts;
 
     /** @param folder for files that the parts need */
@@ -53,6 +56,7 @@ final class WatchedParts implements AutoCloseable {
                 watched(AdminDependencies.MessageLookup.class, Optional.empty()),
                 new ClientAuthorizer(SECRET, CLOCK, () -> 0),
                 SECRET,
+                awaitingRegistration::add,
                 new AdminDependencies.ProcessControls(
                         time -> seen("drain"),
                         request -> ReloadResponse.getDefaultInstance(),

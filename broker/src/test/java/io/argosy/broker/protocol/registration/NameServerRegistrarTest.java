@@ -121,14 +121,15 @@ final class NameServerRegistrarTest {
         for (int i = 0; i < 20; i++) {
             String topic = "orders-" + i;
             CompletableFuture<Boolean> known = new CompletableFuture<>();
+Runnable check = () -> known.complete(servers.stream().noneMatch(server -> server.table().placements(topic).isEmpty()));
+if (i % 2 == 0) {
             // A follower can be asked to wait before it has applied the creation.
-            registrar.whenRegistered(
-                    topic,
-                    8,
-                    () -> known.complete(servers.stream()
-                            .noneMatch(
-                                    server -> server.table().placements(topic).isEmpty())));
+            registrar.whenRegistered(topic, 8, check);
             topics.create(topic);
+} else {
+topics.create(topic);
+registrar.whenTopicsRegistered(check);
+}
 
             assertThat(known.get(60, TimeUnit.SECONDS)).isTrue();
         }

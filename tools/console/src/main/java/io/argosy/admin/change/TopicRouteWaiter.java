@@ -11,8 +11,8 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * Waits until the name servers know a newly created topic. Before that, they give clients a route with the default
- * number of queues instead of the real one. The tool must do this itself, because a broker responds to the admin
- * request before it has registered the topic.
+ * number of queues instead of the real one. The tool must do this itself, because older brokers respond to the
+ * admin request before they have registered the topic.
  */
 public final class TopicRouteWaiter {
 
