@@ -20,6 +20,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -82,7 +85,7 @@ class BitFlipIT {
             sealed.remove(sealed.size() - 1);
             long before = scrub().get("damaged").asLong();
             flip(sealed.get(0), Files.size(sealed.get(0)) / 2);
-            flip(sealed.get(sealed.size() - 1), FIRST_ENTRIES);
+            flipFirstBody(sealed.get(sealed.size() - 1));
             flip(files(".index").get(1), 50);
             flip(cluster.replicaFolder(victim).resolve("hardstate"), 9);
             flip(cluster.replicaFolder(victim).resolve("tailmark"), 9);
@@ -107,7 +110,7 @@ class BitFlipIT {
             sealed.remove(sealed.size() - 1);
             long before = scrub().get("damaged").asLong();
             for (Path file : sealed) {
-                flip(file, FIRST_ENTRIES);
+                flipFirstBody(file);
             }
 
             // Until it is repaired, or another one leads, a read is refused or ends early.
@@ -204,18 +207,36 @@ class BitFlipIT {
             startVictim();
             flip(state("\\d+\\.sst"), 9);
             cluster.argosyResult("raft", "scrub", "--replica", Integer.toString(victim), "--rate", "1000");
-            await().until(() -> cluster.scriptResult("status").output().contains("broker-" + victim + ": down"));
+            await().until(this::victimIsDown);
             startVictim();
 
             stopVictim();
             flip(state("OPTIONS-\\d+"), 9);
             flip(state("IDENTITY"), 9);
             flip(state("\\d+\\.sst"), 9);
-            startVictim();
+            int logLength = cluster.log(victim).length();
+            BooleanSupplier rebuilt = () -> cluster.log(victim).indexOf("its files were moved aside", logLength) >= 0;
+            // Unless opening the store reads that block, the scrub after the start finds it and stops the replica.
+            cluster.scriptResult("restart", Integer.toString(victim));
+            await().until(() -> rebuilt.getAsBoolean() || victimIsDown());
+            cluster.start();
+            assertThat(rebuilt.getAsBoolean()).as("the state was rebuilt").isTrue();
 
             victimLeadsAndServesWhatWasSent();
             assertThat(load.finish()).isNotEmpty();
         }
+    }
+
+    private boolean victimIsDown() {
+        return cluster.scriptResult("status").output().contains("broker-" + victim + ": down");
+    }
+
+    /** A fixed position can be in the padding between two records, which holds no data and has no checksum. */
+    private static void flipFirstBody(Path segment) throws IOException {
+        Matcher body =
+                Pattern.compile("-xxxx|load-\\d").matcher(Files.readString(segment, StandardCharsets.ISO_8859_1));
+        assertThat(body.find()).as("%s has a message", segment).isTrue();
+        flip(segment, body.start());
     }
 
     static void flip(Path file, long position) throws IOException {
