@@ -78,8 +78,13 @@ final class NameServerLink {
      */
     boolean isBehind(long topicsVersion) {
         return state.standing() == RegistrationStatus.REGISTERED
-                && attempt.filter(current -> current.acknowledgedVersion < topicsVersion)
+                && attempt.filter(current -> !current.unresponsive && current.acknowledgedVersion < topicsVersion)
                         .isPresent();
+    }
+
+    /** If a response is outstanding, makes {@link #isBehind} false until the name server responds again. */
+    void stopWaiting() {
+        attempt.ifPresent(current -> current.unresponsive = !current.versionsInFlight.isEmpty());
     }
 
     /** Sends a heartbeat, or reconnects if the stream is down. */
@@ -143,6 +148,7 @@ final class NameServerLink {
         private long sentVersion;
         private boolean fullNext = true;
         private long acknowledgedVersion = -1;
+        private boolean unresponsive;
 
         /**
          * The version of the topic list in each registration update that the name server has not responded to yet,
@@ -199,6 +205,7 @@ final class NameServerLink {
         }
 
         void onAck(RegistrationAck ack) {
+            unresponsive = false;
             long version = Objects.requireNonNullElse(versionsInFlight.poll(), acknowledgedVersion);
             if (ack.getNotYet()) {
                 if (!lastLogged.equals(ack.getReason())) {

@@ -141,7 +141,10 @@ public final class NameServerRegistrar implements AutoCloseable {
      * task runs on the registrar thread.
      */
     public void whenRegistered(String topic, int queueCount, Runnable task) {
-        BooleanSupplier registered = () -> topics.topic(topic).filter(known -> known.queueCount() >= queueCount).isPresent() && isAcknowledged(topics.version());
+        BooleanSupplier registered = () -> topics.topic(topic)
+                        .filter(known -> known.queueCount() >= queueCount)
+                        .isPresent()
+                && isAcknowledged(topics.version());
         thread.execute(() -> checkRegistration(registered, task, REGISTRATION_CHECKS));
     }
 
@@ -156,7 +159,11 @@ public final class NameServerRegistrar implements AutoCloseable {
     }
 
     private void checkRegistration(BooleanSupplier registered, Runnable task, int checksLeft) {
-        if (registered.getAsBoolean() || checksLeft == 0) {
+        if (registered.getAsBoolean() || thread.isShutdown()) {
+            task.run();
+        } else if (checksLeft == 0) {
+            // An unresponsive name server must not delay every later change too.
+            links.forEach(NameServerLink::stopWaiting);
             task.run();
         } else {
             var unused = thread.schedule(

@@ -40,8 +40,10 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -121,17 +123,39 @@ final class NameServerRegistrarTest {
         for (int i = 0; i < 20; i++) {
             String topic = "orders-" + i;
             CompletableFuture<Boolean> known = new CompletableFuture<>();
-Runnable check = () -> known.complete(servers.stream().noneMatch(server -> server.table().placements(topic).isEmpty()));
-if (i % 2 == 0) {
-            // A follower can be asked to wait before it has applied the creation.
-            registrar.whenRegistered(topic, 8, check);
-            topics.create(topic);
-} else {
-topics.create(topic);
-registrar.whenTopicsRegistered(check);
-}
+            Runnable check = () -> known.complete(servers.stream()
+                    .noneMatch(server -> server.table().placements(topic).isEmpty()));
+            if (i % 2 == 0) {
+                // A follower can be asked to wait before it has applied the creation.
+                registrar.whenRegistered(topic, 8, check);
+                topics.create(topic);
+            } else {
+                topics.create(topic);
+                registrar.whenTopicsRegistered(check);
+            }
 
             assertThat(known.get(60, TimeUnit.SECONDS)).isTrue();
+        }
+    }
+
+    @Test
+    void unresponsiveNameServerDelaysOnlyTheFirstTopicChange() throws Exception {
+        heartbeat = Duration.ofHours(1);
+        NameServer server = nameServer(0);
+        NameServerRegistrar registrar = registrar(server.address());
+        await().until(() -> registrar.isAcceptedBy(server.address().toString()));
+        BlockingQueue<String> completed = new LinkedBlockingQueue<>();
+
+        // The name server needs this lock to respond.
+        synchronized (server.table()) {
+            topics.create("first");
+            registrar.whenTopicsRegistered(() -> completed.add("first"));
+            assertThat(completed.take()).isEqualTo("first");
+
+            topics.create("second");
+            registrar.whenRegistered("never-created", 1, () -> completed.add("timeout"));
+            registrar.whenTopicsRegistered(() -> completed.add("second"));
+            assertThat(completed.take()).isEqualTo("second");
         }
     }
 
