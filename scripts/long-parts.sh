@@ -2,6 +2,8 @@
 
 list_parts() { awk '/^[a-z]/ && !seen[$1]++ { print $1 }' scripts/long-parts.txt; }
 
+is_part() { grep -qxF -- "$1" <<<"$(list_parts)"; }
+
 modules_of_part() { awk -v part="$1" '$1 == part && !seen[$2]++ { print $2 }' scripts/long-parts.txt; }
 
 # test_classes DIRECTORY: prints the qualified names of the test classes in or below a module.
@@ -23,6 +25,7 @@ classes_of_part() (
       }
       if [[ $pattern = !* ]]; then excluded+=$matches$'\n'; else included+=$matches$'\n'; fi
     done
+    excluded=${excluded%$'\n'}
     printf %s "$included" | grep -vxF "${excluded:-.}"
   done
 )

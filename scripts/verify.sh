@@ -37,13 +37,15 @@ while [ $# -gt 0 ]; do
     --part | --part=*)
       [ -z "$part" ] || reject "--part can be given only once"
       if [ "$1" = --part ]; then shift; part=${1:-}; else part=${1#*=}; fi
-      grep -qxF -- "$part" <<<"$(list_parts)" || reject "Unknown part '$part'. The parts are: $(list_parts | xargs)" ;;
+      is_part "$part" || reject "Unknown part '$part'. The parts are: $(list_parts | xargs)" ;;
     --list-parts) list=yes ;;
     --strict) report_options+=(--strict) ;;
     --no-setup) setup=no ;;
     --no-build) build=no ;;
-    -Dargosy.firstSeed=*) seed=${1#*=} ;;
-    *) options+=("$1") ;;
+    -Dargosy.firstSeed=*) seed=${1#*=}; [[ $seed =~ ^-?[0-9]+$ ]] || reject "The seed must be a number, not '$seed'" ;;
+    *)
+      ! is_part "$1" || reject "To select a part, write --part $1"
+      options+=("$1") ;;
   esac
   shift
 done
@@ -72,10 +74,20 @@ rm -f "$logs"/*.passed
 
 # Each background stage has its own process group, so that an interrupt can stop it with all its child processes.
 set -m
-stop_stages() { for group in $(jobs -p); do kill -- "-$group" 2>/dev/null || true; done; }
+stop_stages() {
+  local groups group cluster
+  groups=$(jobs -pr)
+  [ -n "$groups" ] || return 0
+  for group in $groups; do kill -- "-$group" 2>/dev/null || true; done
+  wait 2>/dev/null
+  # The servers of cluster.sh have their own process groups.
+  for cluster in chaos-tests/target/work/{*/*,*}/cluster.env; do
+    [ ! -f "$cluster" ] || scripts/cluster.sh stop --dir "${cluster%/*}" >/dev/null || true
+  done
+}
 trap stop_stages EXIT
 trap 'exit 130' INT
-trap 'exit 143' TERM
+trap 'exit 143' TERM HUP
 
 say() { printf '==> [%d:%02d] %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$*"; }
 
@@ -132,7 +144,7 @@ await() {
     [ ! -e "$logs/$name.passed" ] || continue
     failed+=" $name"
     say "errors of the stage $name, from $logs/$name.log"
-    grep -E -m 60 '^\[(ERROR|WARNING)\] +[^ ]' "$logs/$name.log" | cut -c 1-300 || tail -n 20 "$logs/$name.log"
+    grep -E -m 60 '^\[(ERROR|WARNING)\] +[^ ]|^Unable to parse' "$logs/$name.log" | cut -c 1-300 || tail -n 20 "$logs/$name.log"
   done
 }
 
@@ -168,7 +180,7 @@ run_part() {
     "-Dsurefire.excludesFile=$others" "-Dfailsafe.excludesFile=$others" &
   while kill -0 $! 2>/dev/null; do
     if [ $((SECONDS - start)) -ge $((part_minutes * 60)) ]; then
-      say "$name: stopped after $part_minutes minutes"
+      say "$name: stopped after $part_minutes minutes, in $(sed -n 's/.*] Running //p' "$logs/$name.log" | tail -n 1)"
       stop_stages
       break
     fi

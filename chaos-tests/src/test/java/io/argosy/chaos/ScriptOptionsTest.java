@@ -31,6 +31,7 @@ class ScriptOptionsTest {
             bench-backup.sh --parts x     | --parts takes latency, memory, replay and promotion, not 'x'
             bench-reserve.sh --parts x    | --parts takes accounting, latency and memory, not 'x'
             verify.sh --part raft         | --part needs --long
+            verify.sh --long raft         | To select a part, write --part raft
             verify.sh --lint --long       | --lint and --long cannot be combined
             bench.sh --runs               | --runs needs a number from 1 to 1000000
             """)
