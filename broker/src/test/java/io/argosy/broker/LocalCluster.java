@@ -10,6 +10,7 @@ import io.argosy.broker.state.feature.Feature;
 import io.argosy.client.ArgosyClient;
 import io.argosy.namesrv.Namesrv;
 import io.argosy.namesrv.NamesrvConfig;
+import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.TransferLeadershipRequest;
 import io.argosy.raft.RaftConfig;
@@ -297,8 +298,11 @@ final class LocalCluster implements AutoCloseable {
                 TransferLeadershipRequest.newBuilder().setToId(to).build();
         // Raft abandons a transfer that takes longer than an election timeout.
         await().atMost(PATIENCE).untilAsserted(() -> {
-            var status = admin.transferLeadership(request).getStatus();
-            assertThat(awaitLeader()).as("the leader after %s", status).isEqualTo(to);
+            if (awaitLeader() != to) {
+                var status = admin.transferLeadership(request).getStatus();
+                assertThat(status.getCode()).as("%s", status).isEqualTo(AdminCode.ADMIN_CODE_OK);
+                assertThat(awaitLeader()).isEqualTo(to);
+            }
         });
         awaitApplied();
     }

@@ -3,6 +3,7 @@ package io.argosy.chaos;
 import io.argosy.cli.ArgosyMain;
 import io.argosy.cli.connection.ResolvedSubcommand;
 import io.argosy.client.ArgosyClient;
+import io.argosy.wire.grpc.DaemonThreads;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -273,7 +275,14 @@ public class ProcessCluster implements AutoCloseable {
         List<String> where = List.of("--endpoints=" + endpoints(), "--secret-file=" + folder.resolve("cluster.secret"));
         StringWriter output = new StringWriter();
         PrintWriter both = new PrintWriter(output, true);
-        int exitCode = line.setOut(both).setErr(both).execute(called.talksToCluster() ? called.with(where) : arguments);
+        String[] words = called.talksToCluster() ? called.with(where) : arguments;
+        int exitCode = CompletableFuture.supplyAsync(
+                        () -> line.setOut(both).setErr(both).execute(words),
+                        task -> DaemonThreads.named("argosy-command")
+                                .newThread(task)
+                                .start())
+                .orTimeout(SCRIPT_SECONDS_MAX, TimeUnit.SECONDS)
+                .join();
         return new ScriptResult(exitCode, output.toString());
     }
 

@@ -31,7 +31,9 @@ final class SteadyLoad implements AutoCloseable {
 
     SteadyLoad(String endpoints, String topic) {
         this.topic = topic;
-        this.client = TestCluster.client(endpoints).build();
+        this.client = TestCluster.client(endpoints)
+                .requestTimeout(TestCluster.DEFAULT_REQUEST_TIMEOUT)
+                .build();
         this.producer = client.producer().build();
         var unused = pace.scheduleAtFixedRate(this::send, 0, 10, TimeUnit.MILLISECONDS);
         await().until(() -> !acknowledged.isEmpty());

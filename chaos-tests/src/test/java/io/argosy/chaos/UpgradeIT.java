@@ -42,6 +42,10 @@ import org.junit.jupiter.api.Test;
  */
 class UpgradeIT {
 
+    /** The long run has the machine to itself, and shows that no call exceeds the clients' default timeout. */
+    private static final Duration TIMEOUT =
+            LongRun.ENABLED ? TestCluster.DEFAULT_REQUEST_TIMEOUT : TestCluster.REQUEST_TIMEOUT;
+
     private static final String TOPIC = "orders";
     private static final String FORBIDDEN_TOPIC = "payroll";
     private static final String USER = "shop";
@@ -240,7 +244,7 @@ class UpgradeIT {
         // With this permission the user gets the topic's route, so a broker has to deny the send.
         now.argosy("acl", "grant", USER, "subscribe", "topic:" + FORBIDDEN_TOPIC);
 
-        try (Shop shop = new Shop(TestCluster.officialClient(now.endpoints(), true, USER, secret));
+        try (Shop shop = new Shop(RocketMqClientFactory.of(now.endpoints(), true, TIMEOUT, USER, secret));
                 ArgosyClient client = TestCluster.client(now.endpoints())
                         .accessKey(USER, secret)
                         .tlsToAnybody()
@@ -267,7 +271,7 @@ class UpgradeIT {
         start(Release.LEVEL_7, "upgrade");
         String secret = enableAccessControl();
 
-        try (Shop shop = new Shop(TestCluster.officialClient(now.endpoints(), true, USER, secret))) {
+        try (Shop shop = new Shop(RocketMqClientFactory.of(now.endpoints(), true, TIMEOUT, USER, secret))) {
             shop.worksOn();
             update(shop::worksOn);
             changeSecret(shop);
@@ -283,8 +287,10 @@ class UpgradeIT {
         raiseFeatureLevelTo(10);
         now.argosy("topic", "create", TOPIC);
 
-        try (Shop shop = new Shop(TestCluster.officialClient(now.endpoints(), false));
-                ArgosyClient client = TestCluster.client(now.endpoints()).build()) {
+        try (Shop shop = new Shop(new RocketMqClientFactory(now.endpoints(), false, TIMEOUT));
+                ArgosyClient client = TestCluster.client(now.endpoints())
+                        .requestTimeout(TIMEOUT)
+                        .build()) {
             Set<String> shipped = startShipping(client);
             shop.worksOn();
             await().until(() -> !shipped.isEmpty());
@@ -311,7 +317,7 @@ class UpgradeIT {
     @LongRun
     void nothingChangesForClientsWithoutUsersAndTls() throws Exception {
         start(Release.LEVEL_7, "upgrade-open");
-        try (Shop shop = new Shop(TestCluster.officialClient(now.endpoints(), false))) {
+        try (Shop shop = new Shop(new RocketMqClientFactory(now.endpoints(), false, TIMEOUT))) {
             shop.worksOn();
             update(shop::worksOn);
             changeSecret(shop);

@@ -50,8 +50,9 @@ public final class ChaosRun implements Callable<Integer> {
 
     @Option(
             names = "--faults",
+            hidden = true,
             defaultValue = "${env:CHAOS_FAULTS:-1000}",
-            description = "Use only this many of the scenario's faults, counted from its first")
+            description = "For the smoke test: use only this many of the scenario's faults, counted from its first")
     private int faultsMax;
 
     @Option(names = "--rate", defaultValue = "300", description = "Messages per second")

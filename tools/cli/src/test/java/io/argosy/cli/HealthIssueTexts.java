@@ -59,7 +59,7 @@ final class HealthIssueTexts {
         assumeTrue(
                 Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
                         .anyMatch(each -> Files.isExecutable(Path.of(each, "node"))),
-                "SKIPPED: there is no Node.js, so the Chinese words of troubles are not tested");
+                "needs Node.js");
         for (String script : List.of("troubles.js", "components.js")) {
             Files.copy(PAGES.resolve(script), folder.resolve(script));
         }

@@ -119,8 +119,8 @@ class MultiQueueEntriesTest {
 
     @Test
     void aRequestThatSharesEntriesCountsAsASendForThePacingOfReleases() {
-        PublishTopicResolver door = LeaderFixture.topicDoor(
-                leader.proposals, leader.topics, leader.autoCreate, leader.gate, leader.clock);
+        PublishTopicResolver door =
+                LeaderFixture.topicDoor(leader.proposals, leader.topics, leader.autoCreate, leader.gate, leader.clock);
         DelayedMessageAdmission delays = new DelayedMessageAdmission("g1", leader.features, leader.waiting, () -> true);
 
         publish(new CompactBatchPublisher(leader.proposals, door, leader.features, delays, leader.clock), round(1));

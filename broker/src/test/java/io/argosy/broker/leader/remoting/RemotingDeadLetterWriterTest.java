@@ -63,8 +63,7 @@ class RemotingDeadLetterWriterTest {
 
     @Test
     void aFullDeadLetterQueueRejectsTheMessageUntilItHasSpace() {
-        assertThat(deadLetter(LeaderFixture.allBut(QUEUE, "the topic is full"))
-                        .getMessage())
+        assertThat(deadLetter(LeaderFixture.allBut(QUEUE, "the topic is full")).getMessage())
                 .contains("the topic is full");
         int topicId = leader.topics.topic(QUEUE).orElseThrow().topicId();
         assertThat(leader.messages(topicId, 0)).isEmpty();

@@ -52,27 +52,25 @@ class AdminListenerTest {
                 new PeerAuthenticator(SECRET, random, System::nanoTime),
                 prover,
                 InstantSource.system());
-        channel =
-                prover.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), listener.port()), 1 << 20);
-prover.prove(channel).get(60, TimeUnit.SECONDS);
+        channel = prover.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), listener.port()), 1 << 20);
+        prover.prove(channel).get(60, TimeUnit.SECONDS);
     }
 
     @AfterEach
     void close() throws InterruptedException {
-            channel.shutdownNow().awaitTermination(60, TimeUnit.SECONDS);
-            listener.close();
-            watched.close();
+        channel.shutdownNow().awaitTermination(60, TimeUnit.SECONDS);
+        listener.close();
+        watched.close();
     }
 
     /** Network threads carry heartbeats, so a command must not block them. */
     @Test
     void noCommandRunsOnANetworkThread() throws Exception {
-            for (MethodDescriptor<?, ?> method :
-                    AdminGrpc.getServiceDescriptor().getMethods()) {
-                if (!method.equals(AdminGrpc.getRaiseFeaturesMethod())) { // waits for the others
-                    ended(channel, method).get(60, TimeUnit.SECONDS);
-                }
+        for (MethodDescriptor<?, ?> method : AdminGrpc.getServiceDescriptor().getMethods()) {
+            if (!method.equals(AdminGrpc.getRaiseFeaturesMethod())) { // waits for the others
+                ended(channel, method).get(60, TimeUnit.SECONDS);
             }
+        }
 
         assertThat(watched.threads()).hasSizeGreaterThan(5).allMatch(thread -> thread.startsWith("admin-"));
     }
@@ -81,9 +79,16 @@ prover.prove(channel).get(60, TimeUnit.SECONDS);
     void topicChangesSucceedOnlyAfterTheNameServersKnowThem() throws Exception {
         var admin = AdminGrpc.newFutureStub(channel);
 
-        assertWaitsForRegistration(admin.createTopic(CreateTopicRequest.newBuilder().setName("orders").setQueueCount(1).build()));
-        assertWaitsForRegistration(admin.alterTopic(AlterTopicRequest.newBuilder().setName("orders").setQueueCount(2).build()));
-        assertWaitsForRegistration(admin.deleteTopic(DeleteTopicRequest.newBuilder().setName("orders").build()));
+        assertWaitsForRegistration(admin.createTopic(CreateTopicRequest.newBuilder()
+                .setName("orders")
+                .setQueueCount(1)
+                .build()));
+        assertWaitsForRegistration(admin.alterTopic(AlterTopicRequest.newBuilder()
+                .setName("orders")
+                .setQueueCount(2)
+                .build()));
+        assertWaitsForRegistration(admin.deleteTopic(
+                DeleteTopicRequest.newBuilder().setName("orders").build()));
     }
 
     private void assertWaitsForRegistration(Future<?> response) {

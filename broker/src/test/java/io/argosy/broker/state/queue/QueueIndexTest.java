@@ -316,8 +316,8 @@ class QueueIndexTest {
         publish(0, 10, 3);
         store.flush();
         AtomicInteger searches = new AtomicInteger();
-        LeaderFixture restarted = new LeaderFixture(
-                counting(StateStore.class, store, "scanBackwards", searches), leader.raft.entries());
+        LeaderFixture restarted =
+                new LeaderFixture(counting(StateStore.class, store, "scanBackwards", searches), leader.raft.entries());
         searches.set(0); // Others look for their last rows at a start.
 
         restarted.commit(new CreateTopic(1, "payments", 4, Duration.ofHours(1)));
