@@ -6,17 +6,16 @@ is_part() { grep -qxF -- "$1" <<<"$(list_parts)"; }
 
 modules_of_part() { awk -v part="$1" '$1 == part && !seen[$2]++ { print $2 }' scripts/long-parts.txt; }
 
-# test_classes DIRECTORY: prints the qualified names of the test classes in or below a module.
+# test_classes DIRECTORY...: prints the qualified names of the test classes in the given source directories.
 test_classes() {
-  find "$1" \( -name target -o -name '.?*' -o -path '*/src/it' \) -prune -o \( -name '*Test.java' -o -name '*IT.java' \) -print |
-    sed -n 's:.*/src/test/java/\(.*\)\.java:\1:p' | tr / . | LC_ALL=C sort
+  find "$@" -name '*Test.java' -o -name '*IT.java' | sed -n 's:.*/src/test/java/\(.*\)\.java:\1:p' | tr / . | LC_ALL=C sort
 }
 
 # classes_of_part NAME: prints the test classes of a part. Fails if a pattern matches no class.
 classes_of_part() (
   set -f
   grep "^$1 " scripts/long-parts.txt | while read -r _ module patterns; do
-    all=$(test_classes "$module") included='' excluded=''
+    all=$(test_classes "$module/src/test/java") included='' excluded=''
     for pattern in $patterns; do
       regex=${pattern#!} regex=${regex//./[.]}
       matches=$(grep "[.]${regex//\*/.*}\$" <<<"$all") || {

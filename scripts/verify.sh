@@ -175,7 +175,7 @@ run_part() {
   classes_of_part "$name" >"$classes"
   if [[ $(modules_of_part "$name") = *chaos-tests* ]]; then create_class_archive & wait; fi
   # The other classes are excluded, because -Dtest would override the selection in the POMs.
-  { echo '**/*$*'; test_classes . | grep -vxFf "$classes" | tr . / | sed 's/$/.java/'; } >"$others"
+  { echo '**/*$*'; test_classes {.,libs,client,tools}/*/src/test/java | grep -vxFf "$classes" | tr . / | sed 's/$/.java/'; } >"$others"
   run_tests "$name" -pl "$(modules_of_part "$name" | paste -sd , -)" -am \
     "-Dsurefire.excludesFile=$others" "-Dfailsafe.excludesFile=$others" &
   while kill -0 $! 2>/dev/null; do

@@ -168,7 +168,7 @@ class LongBacklogsTest extends SubscriptionAlone {
     /** One message of "other" comes after each long run of "stuck". */
     @Test
     void oneStuckMessageGroupHoldsUpNoOther() {
-        int run = 1_000_000 / SCALE;
+        long run = 1_000_000 / SCALE;
         groupHash = offset -> offset % run == run - 1 ? 2 : 1;
         subscription = subscription(true);
         List<ReceiptHandle> stuck = take("slow", MessageFilter.ALL, 1);
