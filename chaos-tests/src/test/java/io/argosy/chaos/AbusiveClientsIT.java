@@ -115,6 +115,7 @@ class AbusiveClientsIT {
         ExecutorService threads = Executors.newCachedThreadPool();
         try (RemotingSocket remoting = new RemotingSocket(cluster.replicaPort(leader), "shop", shopSecret);
                 ArgosyClient client = TestCluster.client(cluster.replicaAddress(leader))
+                        .requestTimeout(TestCluster.DEFAULT_REQUEST_TIMEOUT)
                         .accessKey("shop", shopSecret)
                         .build();
                 Producer producer = client.producer().build()) {
@@ -264,9 +265,6 @@ class AbusiveClientsIT {
         ByteString inflating = RemotingSocket.compressedZeros(16 * MIB);
         ByteString batch = RemotingSocket.batchOf(200_000);
         RemotingSocket tenant = tenant();
-        RemotingSocket nameServer =
-                new RemotingSocket(Integer.parseInt(cluster.endpoints().split(":", -1)[1]), "", "");
-        open.add(nameServer);
 
         assertThat(repeat(2_000, () -> tenant.call(SEND, sendFields("tenant", "sysFlag", "1"), inflating))
                         .print("frames that inflate to 16 MiB")
@@ -278,6 +276,9 @@ class AbusiveClientsIT {
         assertThat(repeat(500, () -> tenant.call(SEND, sendFields("shop", "sysFlag", "1"), inflating))
                         .print("frames that inflate, without permission"))
                 .containsOnlyKeys(NO_PERMISSION);
+        RemotingSocket nameServer =
+                new RemotingSocket(Integer.parseInt(cluster.endpoints().split(":", -1)[1]), "", "");
+        open.add(nameServer);
         assertThat(repeat(20, () -> nameServer.call(SEND, sendFields("shop", "batch", "true"), batch))
                         .print("anonymous batches of 200,000 messages to the name server"))
                 .containsOnlyKeys(UNSUPPORTED);

@@ -198,7 +198,7 @@ class UsersIT {
         store();
         Set<String> sent = new HashSet<>();
         node.start("old.log", "consume.js", "push", before.endpoints(), "orders", "billing", "*");
-        try (Shop shop = new Shop(TestCluster.officialClient(before.endpoints(), true), "old")) {
+        try (Shop shop = new Shop(TestCluster.officialClientWithDefaultTimeout(before.endpoints()), "old")) {
             shop.sendsMore(20);
             for (int replica = 1; replica <= 3; replica++) {
                 int upgraded = replica;
@@ -231,7 +231,9 @@ class UsersIT {
                     secret));
             // One talks to the name server, the other one to the brokers.
             String brokers = now.replicaAddress(1) + ";" + now.replicaAddress(2) + ";" + now.replicaAddress(3);
-            try (Shop signing = new Shop(TestCluster.officialClient(brokers, true, "shop", secret), "new")) {
+            try (Shop signing = new Shop(
+                    RocketMqClientFactory.of(brokers, true, TestCluster.DEFAULT_REQUEST_TIMEOUT, "shop", secret),
+                    "new")) {
                 shop.finish();
                 sent.addAll(shop.sent);
                 node.stop();
