@@ -88,7 +88,8 @@ final class OperatorScenarios {
         c.awaitStored("old3");
         c.operator.deleteTopic(c.topic);
         c.createTopic(1);
-        c.producer().send(List.of(c.message("a"), c.message("b"), c.message("c"), c.message("d")));
+        // A route that was refreshed while the topic did not exist has the default number of queues.
+        c.producer().send(List.of(c.message("a"), c.message("b"), c.message("c"), c.message("d")), c.queue(0));
         consumer.resume();
         c.observe("gets the first message of the new topic", inbox.until("d").contains("a"));
     }
