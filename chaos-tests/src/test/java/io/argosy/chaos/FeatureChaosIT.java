@@ -5,12 +5,12 @@ import java.io.IOException;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The chaos scenarios for transactions, message groups, broker groups, restores and reserves. */
+/** The chaos scenarios for several broker groups, restores and reserves. */
 @LongRun
 class FeatureChaosIT {
 
     @ParameterizedTest
-    @ValueSource(strings = {"S7", "S13", "S14", "S15", "S16", "S17"})
+    @ValueSource(strings = {"S15", "S16", "S17"})
     void noGuaranteeIsViolated(String scenario) throws IOException {
         ChaosScenarioRunner.assertNoViolation(scenario);
     }

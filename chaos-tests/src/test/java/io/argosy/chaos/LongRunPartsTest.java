@@ -25,12 +25,22 @@ class LongRunPartsTest {
             script("verify.sh --list-parts --part " + part).lines().forEach(assigned::add);
         }
 
-        assertThat(assigned).as("classes in scripts/long-parts.txt").containsExactlyInAnyOrderElementsOf(testClasses());
+        List<String> existing = testClasses();
+        assertThat(existing)
+                .filteredOn(name -> !assigned.contains(name))
+                .as("classes in no part")
+                .isEmpty();
+        assertThat(assigned)
+                .as("classes in scripts/long-parts.txt")
+                .doesNotHaveDuplicates()
+                .isSubsetOf(existing);
     }
 
     @Test
     void everyChaosScenarioIsInExactlyOneClass() throws Exception {
-        Stream<String> tested = Stream.of(ProcessChaosIT.class, StorageChaosIT.class, FeatureChaosIT.class)
+        Stream<String> tested = testClasses().stream()
+                .filter(name -> name.endsWith("ChaosIT"))
+                .map(name -> Class.forName(getClass().getModule(), name))
                 .flatMap(type -> Stream.of(type.getDeclaredMethods()))
                 .flatMap(method -> Stream.of(method.getAnnotationsByType(ValueSource.class)))
                 .flatMap(source -> Stream.of(source.strings()));

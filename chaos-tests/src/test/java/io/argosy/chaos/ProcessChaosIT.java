@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ProcessChaosIT {
 
     @ParameterizedTest
-    @ValueSource(strings = {"S1", "S2", "S8", "S10", "S11"})
+    @ValueSource(strings = {"S1", "S2", "S10"})
     void noGuaranteeIsViolated(String scenario) throws IOException {
         ChaosScenarioRunner.assertNoViolation(scenario);
     }

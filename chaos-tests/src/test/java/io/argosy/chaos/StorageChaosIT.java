@@ -5,12 +5,12 @@ import java.io.IOException;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The chaos scenarios with power failures, disk faults, membership changes and upgrades. */
+/** The chaos scenarios with power failures, disk faults and membership changes. */
 @LongRun
 class StorageChaosIT {
 
     @ParameterizedTest
-    @ValueSource(strings = {"S3", "S4", "S5", "S6", "S9", "S12"})
+    @ValueSource(strings = {"S3", "S4", "S5"})
     void noGuaranteeIsViolated(String scenario) throws IOException {
         ChaosScenarioRunner.assertNoViolation(scenario);
     }
