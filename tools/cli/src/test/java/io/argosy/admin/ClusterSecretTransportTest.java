@@ -19,6 +19,7 @@ import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,7 +56,8 @@ final class ClusterSecretTransportTest {
     void eachTransportAuthenticatesWithItsOwnSecret() throws IOException {
         Path right = LoneNamesrv.secret(folder);
         Path wrong = Files.writeString(folder.resolve("wrong.secret"), "f".repeat(64));
-        NettyServerBuilder builder = PeerEndpoints.listener(new InetSocketAddress("127.0.0.1", 0), 1 << 20);
+        NettyServerBuilder builder =
+                PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
         new PeerAuthenticator(ClusterSecret.load(right), new SecureRandom(), System::nanoTime).guard(builder);
         Server server = builder.build().start();
         try {
