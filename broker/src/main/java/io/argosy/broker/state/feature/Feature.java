@@ -137,7 +137,22 @@ public enum Feature {
      * The state counts each topic's stored and unread bytes, topics and namespaces can have reserves, and protected
      * unread messages are saved before the log is trimmed.
      */
-    RESERVES(16, "bytes per topic, reserves and saved messages");
+    RESERVES(16, "bytes per topic, reserves and saved messages"),
+
+    /** A planned hand-over leaves a mark in the backup store, which the promotion of the standby can require. */
+    HAND_OVER_MARK(17, "hand-over marks in the backup store"),
+
+    /** A shortened backup window takes effect after an hour. */
+    BACKUP_WINDOW_GRACE(17, "grace period for a shorter backup window"),
+
+    /** A restored log can lack the messages of damaged backup objects. */
+    SALVAGE(17, "salvage of a damaged backup"),
+
+    /** The state counts the messages that retention deleted unread. */
+    DELETION_COUNTS(17, "replicated counts of deleted messages"),
+
+    /** A user can have a quota on queues. */
+    QUEUE_QUOTAS(17, "quotas on queues");
 
     /** The feature level of the original format, which has no optional features. */
     public static final int LEVEL_FIRST = 1;
