@@ -149,6 +149,8 @@
             </goals>
             <configuration>
               <fork>true</fork>
+              <!-- The executable fails on warnings itself. With -Werror, the linter stops at the first one. -->
+              <failOnWarning>false</failOnWarning>
               <executable>${project.basedir}/javac</executable>
               <compileSourceRoots>
                 <root>${project.basedir}/../..</root>
