@@ -11,7 +11,7 @@
   <description>Routes: who leads which group, which topics live where</description>
 
   <properties>
-    <argosy.skip>${argosy.skip.servers}</argosy.skip>
+    <argosy.skip>${argosy.skip.embedded}</argosy.skip>
   </properties>
 
   <dependencies>

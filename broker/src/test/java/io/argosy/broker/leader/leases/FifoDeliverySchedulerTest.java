@@ -32,6 +32,9 @@ class FifoDeliverySchedulerTest extends SubscriptionAlone {
     private static final int MESSAGES = 12_000;
     private static final int HELD_MILLIS = 100;
 
+    /** With fewer, each message is redelivered more often before it is acknowledged, and the test takes longer. */
+    private static final int ACKNOWLEDGEMENTS_PER_STEP = LongRun.ENABLED ? 1 : 8;
+
     private LeaderMemoryBudget memory = new LeaderMemoryBudget(0);
     private final int[] hashes = new int[MESSAGES];
     private final boolean[] acked = new boolean[MESSAGES];
@@ -59,7 +62,7 @@ class FifoDeliverySchedulerTest extends SubscriptionAlone {
         next.held.expire(nowMillis);
     }
 
-    /** Six in a row have each size of memory with few and with many groups. Which six depends on the commit. */
+    /** Six in a row have each size of memory with few and with many groups. */
     static IntStream seeds() {
         if (LongRun.ENABLED) {
             return IntStream.rangeClosed(1, 20);
@@ -93,7 +96,9 @@ class FifoDeliverySchedulerTest extends SubscriptionAlone {
             if (dice < 450) {
                 take();
             } else if (dice < 930) {
-                acknowledgeOne();
+                for (int i = 0; i < ACKNOWLEDGEMENTS_PER_STEP; i++) {
+                    acknowledgeOne();
+                }
             } else if (dice < 960) {
                 nowMillis += random.nextInt(HELD_MILLIS);
                 subscription().held.expire(nowMillis);
