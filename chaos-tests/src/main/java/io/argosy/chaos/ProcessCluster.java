@@ -252,12 +252,13 @@ public class ProcessCluster implements AutoCloseable {
 
     /** Runs a CLI command that must succeed, with a long timeout unless it has its own, and returns its output. */
     public String argosy(String... arguments) {
-        ResolvedSubcommand called = ResolvedSubcommand.of(ArgosyMain.commandLineFor(arguments), List.of(arguments));
+        CommandLine line = ArgosyMain.commandLineFor(arguments);
+        ResolvedSubcommand called = ResolvedSubcommand.of(line, List.of(arguments));
         boolean needsTimeout =
                 called.talksToCluster() && Arrays.stream(arguments).noneMatch(each -> each.startsWith("--timeout"));
         String[] words =
                 needsTimeout ? called.with(List.of("--timeout=" + REQUEST_TIMEOUT.toSeconds() + "s")) : arguments;
-        return requireSuccess("argosy", arguments, argosyResult(words));
+        return requireSuccess("argosy", arguments, execute(line, words));
     }
 
     private static String requireSuccess(String program, String[] arguments, ScriptResult result) {
@@ -270,7 +271,10 @@ public class ProcessCluster implements AutoCloseable {
 
     /** Runs a CLI command in this process, because a new JVM for each command costs seconds. */
     public ScriptResult argosyResult(String... arguments) {
-        CommandLine line = ArgosyMain.commandLineFor(arguments);
+        return execute(ArgosyMain.commandLineFor(arguments), arguments);
+    }
+
+    private ScriptResult execute(CommandLine line, String[] arguments) {
         ResolvedSubcommand called = ResolvedSubcommand.of(line, List.of(arguments));
         List<String> where = List.of("--endpoints=" + endpoints(), "--secret-file=" + folder.resolve("cluster.secret"));
         StringWriter output = new StringWriter();

@@ -28,20 +28,20 @@ class WrongSecretIT {
     @Test
     void replicaWithAnotherSecretHasNoPartInItsGroupUntilItHasTheRightOne() throws Exception {
         int leader = cluster.awaitLeader();
-        int stranger = leader % 3 + 1;
+        int misconfigured = leader % 3 + 1;
         long term = metric(leader, "argosy_raft_term");
-        Path configuration = cluster.folder().resolve("broker-" + stranger + ".yaml");
+        Path configuration = cluster.folder().resolve("broker-" + misconfigured + ".yaml");
         String good = Files.readString(configuration);
-        cluster.kill(stranger);
+        cluster.kill(misconfigured);
         useAnotherSecret(configuration, good);
 
-        cluster.restartWithoutWaiting(stranger);
+        cluster.restartWithoutWaiting(misconfigured);
 
         send(leader, 100);
         await().untilAsserted(() -> assertThat(cluster.log(leader))
-                .containsPattern("peer=" + stranger + " .*cluster secrets of the two sides differ"));
-        await().during(Duration.ofSeconds(3)).until(() -> !cluster.ready(stranger));
-        assertThat(metric(stranger, "argosy_raft_last_index"))
+                .containsPattern("peer=" + misconfigured + " .*cluster secrets of the two sides differ"));
+        await().during(Duration.ofSeconds(3)).until(() -> !cluster.ready(misconfigured));
+        assertThat(metric(misconfigured, "argosy_raft_last_index"))
                 .as("entries that reached it")
                 .isLessThan(metric(leader, "argosy_raft_commit_index"));
         assertThat(cluster.leader()).hasValue(leader);
@@ -51,7 +51,7 @@ class WrongSecretIT {
         await().during(Duration.ofSeconds(3)).until(() -> cluster.leader().isEmpty());
 
         Files.writeString(configuration, good);
-        cluster.restartWithoutWaiting(stranger);
+        cluster.restartWithoutWaiting(misconfigured);
         await().until(() -> cluster.leader().isPresent());
         cluster.restart(leader);
     }
