@@ -4,7 +4,11 @@ import io.argosy.archive.Archive;
 import io.argosy.archive.ObjectStore;
 import io.argosy.archive.ObjectStores;
 import io.argosy.broker.leader.backup.BackupConfig;
+import io.argosy.broker.leader.retention.LogCapacity;
+import io.argosy.broker.leader.retention.LogSizeLimit;
 import io.argosy.broker.restore.ArchiveOpener;
+import io.argosy.broker.restore.DiskReplayStorage;
+import io.argosy.broker.restore.GrpcRestorePeers;
 import io.argosy.broker.restore.RestoreConfig;
 import io.argosy.broker.restore.RestoreListener;
 import io.argosy.broker.restore.RestoringReplica;
@@ -19,11 +23,14 @@ import io.argosy.server.process.ComponentLifecycle;
 import io.argosy.server.process.ServerStartException;
 import io.argosy.server.process.ServerVersion;
 import io.argosy.wire.auth.PeerAuthenticator;
+import io.argosy.wire.grpc.DaemonThreads;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.function.DoubleSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,6 +42,8 @@ import org.slf4j.LoggerFactory;
 public final class ReplicaRestore implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(ReplicaRestore.class);
+
+    private static final int READ_AHEAD_THREADS = 3;
 
     private final ComponentLifecycle lifecycle;
     private final RestoringReplica replica;
@@ -58,18 +67,35 @@ public final class ReplicaRestore implements AutoCloseable {
         BrokerContext context = new BrokerContext(config, clock, FatalErrorHandler.HALT);
         SortedMap<Integer, HostPort> adminAddresses = new TreeMap<>();
         config.replicas().forEach((id, addresses) -> adminAddresses.put(id, addresses.admin()));
+        SortedMap<Integer, HostPort> others = new TreeMap<>(adminAddresses);
+        others.remove(config.replica());
+        ExecutorService readAhead =
+                Executors.newFixedThreadPool(READ_AHEAD_THREADS, DaemonThreads.numbered("restore-reader"));
+        lifecycle.onStop("restore readers", readAhead::shutdownNow);
+        ArchiveOpener source = openArchive(config, "restore.from", restore.from(), lifecycle);
         try {
             replica = lifecycle.add(
                     "restore",
                     new RestoringReplica(new RestoringReplica.Dependencies(
                             restore,
-                            config.backup().url().isPresent(),
-                            openArchive(config, restore, lifecycle),
+                            source,
+                            config.backup()
+                                    .url()
+                                    .map(url -> url.equals(restore.from())
+                                            ? source
+                                            : openArchive(config, "backup.url", url, lifecycle)),
+                            config.backup().interval(),
                             context.raftConfig,
-                            config.memory().stateBytes(),
                             disk,
+                            new DiskReplayStorage(
+                                    disk, context.raftConfig, config.memory().stateBytes()),
+                            new LogSizeLimit(
+                                    config.raft().storage().maxBytes(),
+                                    LogCapacity.freeSpace(disk, config.dataFolder())),
+                            context.secret,
                             adminAddresses,
-                            context.prover,
+                            lifecycle.add("peers", new GrpcRestorePeers(others, context.prover, context.nanoClock)),
+                            readAhead,
                             context.credentials::reload,
                             clock,
                             context.nanoClock,
@@ -95,14 +121,15 @@ public final class ReplicaRestore implements AutoCloseable {
                 config.dataFolder().toAbsolutePath());
     }
 
-    private static ArchiveOpener openArchive(BrokerConfig config, RestoreConfig restore, ComponentLifecycle lifecycle) {
+    private static ArchiveOpener openArchive(
+            BrokerConfig config, String key, String url, ComponentLifecycle lifecycle) {
         BackupConfig backup = config.backup();
         try {
             var unused = backup.loadKeys(); // Fail at startup if the encryption key file is unusable.
-            ObjectStore store = lifecycle.add("backup store", ObjectStores.open(restore.from(), backup.storeOptions()));
+            ObjectStore store = lifecycle.add("backup store", ObjectStores.open(url, backup.storeOptions()));
             return () -> new Archive(store, backup.loadKeys(), config.group());
         } catch (IOException | IllegalArgumentException e) {
-            throw ServerStartException.badFile("restore.from and backup.keyFile", e);
+            throw ServerStartException.badFile(key + " and backup.keyFile", e);
         }
     }
 

@@ -9,7 +9,7 @@ import io.argosy.broker.restore.RestoringReplica;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.ChangeBackupRequest;
 import io.argosy.proto.v1.PassedOnBy;
-import io.argosy.proto.v1.RestoreState;
+import io.argosy.proto.v1.PromoteStandbyRequest;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftConfig.FlushMode;
 import io.argosy.raft.node.FatalErrorHandler;
@@ -108,8 +108,8 @@ final class GoldenBackup {
         try (ReplicaRestore restore =
                 ReplicaRestore.start(broker, newest, GoldenWriter.disk(), InstantSource.fixed(now))) {
             RestoringReplica replica = restore.replica();
-            await().until(replica::info, info -> info.getState() == RestoreState.RESTORE_STATE_FOLLOWING);
-            var unused = replica.promote(false, PassedOnBy.getDefaultInstance());
+            await().until(replica::info, info -> info.getPercent() == 100);
+            var unused = replica.promote(PromoteStandbyRequest.getDefaultInstance(), PassedOnBy.getDefaultInstance());
             replica.done().get();
         }
         return restored;

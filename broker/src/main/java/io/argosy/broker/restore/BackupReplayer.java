@@ -7,6 +7,7 @@ import io.argosy.archive.JournalHead;
 import io.argosy.archive.LogPosition;
 import io.argosy.archive.RestorePlan;
 import io.argosy.archive.Timeline;
+import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.proto.v1.Promotion;
 import io.argosy.proto.v1.RestoreState;
 import io.argosy.raft.Membership;
@@ -14,8 +15,10 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.Executor;
@@ -33,8 +36,8 @@ final class BackupReplayer implements Closeable {
 
     private static final Logger log = LoggerFactory.getLogger(BackupReplayer.class);
 
-    /** The directory into which a checkpoint is downloaded. */
-    private static final String DOWNLOAD = "restore-checkpoint";
+    /** An idle primary writes an entry every minute, so it has stopped if none arrives for this long. */
+    private static final Duration SILENCE = Duration.ofMinutes(3);
 
     private static final Duration POLL = Duration.ofSeconds(1);
     private static final Duration RETRY = Duration.ofSeconds(2);
@@ -51,13 +54,27 @@ final class BackupReplayer implements Closeable {
     record Progress(
             RestoreState state, int percent, Optional<LogPosition> position, long loadedMillis, String problem) {}
 
+    /**
+     * The data of the replica at one moment.
+     *
+     * @param knownEndIndex the last entry of the backup, as of the last time that it was readable
+     * @param users the users and permissions in the replayed state
+     */
+    record Replayed(Progress progress, String timeline, long knownEndIndex, Optional<ReplaceClusterSettings> users) {}
+
+    /** The size of the log, and of trimmed files whose space can be reclaimed. */
+    record LogSize(long bytes, long spareBytes) {}
+
     /** A running replay, and the indexes against which its progress is measured. */
     private record Pass(EntryReader reader, long fromIndex, long endIndex) {}
 
     private final RestoreConfig config;
     private final ArchiveOpener archive;
     private final RestoreFile file;
-    private final ReplayedStore.Location location;
+    private final ReplayStorage storage;
+    private final String group;
+    private final Duration silenceMax;
+    private final InstantSource clock;
     private final Executor readAhead;
     private final LongSupplier nanoClock;
 
@@ -67,32 +84,35 @@ final class BackupReplayer implements Closeable {
      */
     private final ReentrantLock lock = new ReentrantLock(true);
 
-    private Optional<ReplayedStore> store = Optional.empty();
+    private Optional<ReplayTarget> store = Optional.empty();
     private Optional<Pass> pass = Optional.empty();
+    private Optional<Timeline> followed = Optional.empty();
+
+    /** When the replay last found entries that were uploaded while it followed the backup. */
+    private OptionalLong grownNanos = OptionalLong.empty();
+
     private boolean passEndsAtPromotion;
     private long loadedMillis;
     private long reportedNanos;
     private long flushedNanos;
 
     private volatile Progress progress = new Progress(RestoreState.RESTORE_STATE_REPLAYING, 0, Optional.empty(), 0, "");
+    private volatile LogSize logSize = new LogSize(0, 0);
     private volatile boolean stopping;
 
     /** Whether a promotion is choosing the last entry, which the replay must not pass. */
     private volatile boolean held;
 
-    BackupReplayer(
-            RestoreConfig config,
-            ArchiveOpener archive,
-            RestoreFile file,
-            ReplayedStore.Location location,
-            Executor readAhead,
-            LongSupplier nanoClock) {
-        this.config = config;
-        this.archive = archive;
+    BackupReplayer(RestoringReplica.Dependencies dependencies, RestoreFile file) {
+        this.config = dependencies.config();
+        this.archive = dependencies.archive();
         this.file = file;
-        this.location = location;
-        this.readAhead = readAhead;
-        this.nanoClock = nanoClock;
+        this.storage = dependencies.storage();
+        this.group = dependencies.raft().groupName();
+        this.silenceMax = SILENCE.plus(dependencies.backupInterval());
+        this.clock = dependencies.clock();
+        this.readAhead = dependencies.readAhead();
+        this.nanoClock = dependencies.nanoClock();
         this.reportedNanos = nanoClock.getAsLong();
         this.flushedNanos = reportedNanos;
     }
@@ -100,6 +120,11 @@ final class BackupReplayer implements Closeable {
     /** Does not block. */
     Progress progress() {
         return progress;
+    }
+
+    /** Does not block. */
+    LogSize logSize() {
+        return logSize;
     }
 
     /** Replays one chunk, and returns the time until the next step is due. A failure is reported and retried. */
@@ -126,27 +151,48 @@ final class BackupReplayer implements Closeable {
     }
 
     /**
-     * Replays everything that the backup contains now, up to {@code restore.to}, and stays there until {@link #resume}.
+     * Replays everything that the backup contains now, up to {@code restore.to}.
      *
-     * @return the progress afterwards, whose state is FAILED if the end was not reached
+     * @return the data afterwards, whose state is FAILED if the end was not reached
      */
-    Progress catchUp() {
+    Replayed catchUp() {
         lock.lock();
         try {
-            held = true;
-            if (progress.state != RestoreState.RESTORE_STATE_READY) {
-                long endIndex = begin(false).endIndex;
-                while (advance() && openStore().lastIndex() < endIndex) {
-                    requireRunning();
+            try {
+                if (progress.state != RestoreState.RESTORE_STATE_READY) {
+                    long endIndex = begin(false).endIndex;
+                    while (advance() && openStore().lastIndex() < endIndex) {
+                        requireRunning();
+                    }
                 }
+            } catch (IOException | RuntimeException e) {
+                failed(e);
             }
-            openStore().sync();
-        } catch (IOException | RuntimeException e) {
-            failed(e);
+            releaseTrimmed();
+            return new Replayed(
+                    progress,
+                    file.record().getTimeline(),
+                    followed.map(timeline -> timeline.head().last().index()).orElse(0L),
+                    store.flatMap(open -> open.state().settings().current()));
         } finally {
             lock.unlock();
         }
-        return progress;
+    }
+
+    /** Flushes the store, so that the size of the log no longer includes trimmed entries. */
+    private void releaseTrimmed() {
+        try {
+            if (store.isPresent()) {
+                write(ReplayTarget::flush);
+            }
+        } catch (IOException | RuntimeException e) {
+            failed(e);
+        }
+    }
+
+    /** Stops the replay until {@link #resume}. Only {@link #catchUp} advances it meanwhile. */
+    void hold() {
+        held = true;
     }
 
     /** Returns whether a promotion at this replica is choosing the last entry. Does not block. */
@@ -154,7 +200,7 @@ final class BackupReplayer implements Closeable {
         return held;
     }
 
-    /** Lets the replay continue after {@link #catchUp}, unless a promotion was accepted. */
+    /** Lets the replay continue after {@link #hold}, unless a promotion was accepted. */
     void resume() {
         held = false;
     }
@@ -209,11 +255,11 @@ final class BackupReplayer implements Closeable {
                 && openStore().isConsistent();
         if (!usable) {
             log.warn("this replica's data is not part of the promoted history: the leader will replace it");
-            replaceStore(new LogPosition(0, 0, 0, 0), Optional.empty());
+            replaceStore(new LogPosition(0, 0, 0, 0), false);
         }
         openStore().promote(promotion);
         closeStore();
-        location.deleteDirectory(DOWNLOAD);
+        storage.deleteDownload();
         file.update(record -> record.setFinished(true).setPromotion(RestoreFile.withoutCommands(promotion)));
     }
 
@@ -233,7 +279,7 @@ final class BackupReplayer implements Closeable {
                 || !holds(timeline.head(), openStore().lastIndex(), plan.end().index())) {
             if (!mayInstall) {
                 throw new IOException("the backup no longer continues from entry "
-                        + store.map(ReplayedStore::lastIndex).orElse(0L) + ", so the replay starts again");
+                        + store.map(ReplayTarget::lastIndex).orElse(0L) + ", so the replay starts again");
             }
             install(timeline, plan);
         } else if (loadedMillis == 0) {
@@ -246,10 +292,11 @@ final class BackupReplayer implements Closeable {
     }
 
     private Pass read(Timeline timeline, long limit, long endIndex) throws IOException {
-        ReplayedStore open = openStore();
+        ReplayTarget open = openStore();
         file.update(record -> record.setTimeline(timeline.id().toString()));
         Pass begun = new Pass(timeline.read(open.lastIndex() + 1, limit, readAhead), open.firstIndex() - 1, endIndex);
         pass = Optional.of(begun);
+        followed = Optional.of(timeline);
         return begun;
     }
 
@@ -261,10 +308,10 @@ final class BackupReplayer implements Closeable {
         if (config.timeline().isPresent()) {
             return timeline(config.timeline().get());
         }
-        Timeline current = archive.open()
-                .currentTimeline()
-                .orElseThrow(() -> new ArchiveException(config.from() + " contains no backup of broker group "
-                        + location.raft().groupName() + ": check restore.from and group"));
+        Timeline current = BackupView.currentTimeline(
+                        archive.open(), file.membership().orElseThrow().groupUuid())
+                .orElseThrow(() -> new ArchiveException(config.from() + " contains no backup of broker group " + group
+                        + ": check restore.from and group"));
         long toMillis = config.to().map(Instant::toEpochMilli).orElse(Long.MAX_VALUE);
         if (current.head().createdMillis() <= toMillis) {
             requireCheckpoint(current);
@@ -299,7 +346,7 @@ final class BackupReplayer implements Closeable {
         return archive.open()
                 .timeline(id)
                 .orElseThrow(() -> new ArchiveException(config.from() + " contains no timeline " + id
-                        + " of broker group " + location.raft().groupName() + ": 'argosy backup verify' lists them"));
+                        + " of broker group " + group + ": 'argosy backup verify' lists them"));
     }
 
     /** Returns whether there is a store whose state is not past the index. If so, cuts its log there and applies it. */
@@ -317,7 +364,7 @@ final class BackupReplayer implements Closeable {
 
     /** Returns whether the store's entries belong to the timeline. */
     private boolean continues(Timeline timeline) throws IOException {
-        ReplayedStore open = openStore();
+        ReplayTarget open = openStore();
         if (isOn(timeline.id().toString())) {
             return true;
         }
@@ -328,7 +375,7 @@ final class BackupReplayer implements Closeable {
     }
 
     /** Returns whether the timeline has all entries after one index and up to another, which may be the same. */
-    private static boolean holds(JournalHead head, long afterIndex, long toIndex) {
+    static boolean holds(JournalHead head, long afterIndex, long toIndex) {
         return head.start().index() <= afterIndex
                 && toIndex <= head.last().index()
                 && head.gaps().stream()
@@ -348,7 +395,7 @@ final class BackupReplayer implements Closeable {
                 log.error("a checkpoint of the backup is damaged, so an earlier one is used reason={}", e.getMessage());
             }
         }
-        replaceStore(plan.previous(), Optional.of(DOWNLOAD));
+        replaceStore(plan.previous(), true);
         log.info(
                 "replaying the backup timeline={} checkpointIndex={} fromIndex={} toIndex={}",
                 timeline.id(),
@@ -364,7 +411,7 @@ final class BackupReplayer implements Closeable {
         // A retry keeps showing the earlier failure, unless it has been running for a while.
         progress = progress.state == RestoreState.RESTORE_STATE_FAILED ? progress : downloading;
         reportedNanos = nanoClock.getAsLong();
-        timeline.downloadCheckpoint(plan.checkpoint(), location.resolve(DOWNLOAD), doneBytes -> {
+        storage.download(timeline, plan.checkpoint(), doneBytes -> {
             requireRunning();
             if (isReportDue()) {
                 progress = downloading;
@@ -373,12 +420,12 @@ final class BackupReplayer implements Closeable {
         });
     }
 
-    private void replaceStore(LogPosition base, Optional<String> checkpoint) throws IOException {
+    private void replaceStore(LogPosition base, boolean fromDownload) throws IOException {
         requireRunning();
         closeStore();
         file.update(record -> record.clearTimeline());
         Membership membership = file.membership().orElseThrow();
-        store = Optional.of(ReplayedStore.create(location, membership, base, checkpoint));
+        store = Optional.of(storage.create(membership, base, fromDownload));
     }
 
     /** Replays the next chunk, and returns whether there was one. */
@@ -388,17 +435,20 @@ final class BackupReplayer implements Closeable {
         if (result instanceof EntryReader.Entries chunk) {
             write(open -> open.append(chunk.entries()));
             loadedMillis = chunk.entries().get(chunk.entries().size() - 1).timeMillis();
+            if (openStore().lastIndex() > current.endIndex || grownNanos.isPresent()) {
+                grownNanos = OptionalLong.of(nanoClock.getAsLong());
+            }
             reportReplayed(current);
             return true;
         }
-        write(ReplayedStore::sync);
+        write(ReplayTarget::sync);
         if (result instanceof EntryReader.Finished) {
             report(RestoreState.RESTORE_STATE_READY, 100, "");
         } else if (result instanceof EntryReader.UpToDate) {
-            report(RestoreState.RESTORE_STATE_FOLLOWING, 100, "");
+            report(RestoreState.RESTORE_STATE_FOLLOWING, 100, whyNothingNew());
         } else if (result instanceof EntryReader.Sealed) {
             pass = Optional.empty();
-            report(RestoreState.RESTORE_STATE_FOLLOWING, 100, "");
+            report(RestoreState.RESTORE_STATE_FOLLOWING, 100, whyNothingNew());
         } else if (result instanceof EntryReader.Unavailable gap) {
             pass = Optional.empty();
             report(
@@ -413,13 +463,30 @@ final class BackupReplayer implements Closeable {
         return false;
     }
 
+    /** Returns why a standby at the end of the backup gets no more entries; empty if it does. */
+    private String whyNothingNew() {
+        JournalHead head = followed.orElseThrow().head();
+        if (head.seal().isPresent()) {
+            return "timeline " + head.timeline() + " is sealed, and "
+                    + (config.timeline().isPresent() ? "restore.timeline selects it" : "no other one continues it yet");
+        }
+        // The wall clock may differ from the primary's, so it is used only until the first upload is observed.
+        Duration silence = grownNanos.isPresent()
+                ? Duration.ofNanos(nanoClock.getAsLong() - grownNanos.getAsLong())
+                : Duration.ofMillis(clock.millis() - head.writtenMillis());
+        return silence.compareTo(silenceMax) > 0
+                ? "the backup has no entry after " + head.last().time()
+                        + ": the primary is down, its backup is off or failing, or it writes to another store"
+                : "";
+    }
+
     private void reportReplayed(Pass current) throws IOException {
         long lastIndex = openStore().lastIndex();
         if (lastIndex >= current.endIndex) {
             report(
                     config.to().isPresent() ? RestoreState.RESTORE_STATE_READY : RestoreState.RESTORE_STATE_FOLLOWING,
                     100,
-                    "");
+                    config.to().isPresent() ? "" : whyNothingNew());
             return;
         }
         int percent = (int) (100 * (lastIndex - current.fromIndex) / (current.endIndex - current.fromIndex));
@@ -435,7 +502,7 @@ final class BackupReplayer implements Closeable {
     }
 
     private void report(RestoreState state, int percent, String problem) {
-        Optional<LogPosition> position = store.filter(ReplayedStore::isConsistent)
+        Optional<LogPosition> position = store.filter(ReplayTarget::isConsistent)
                 .map(open -> new LogPosition(
                         open.lastIndex(),
                         open.lastTerm(),
@@ -467,7 +534,7 @@ final class BackupReplayer implements Closeable {
         report(RestoreState.RESTORE_STATE_FAILED, progress.percent, reason);
     }
 
-    private static String reason(Exception failure) {
+    static String reason(Exception failure) {
         // A store explains its failure in the message. Other exceptions, such as NoSuchFileException, need their name.
         if (failure instanceof ArchiveException || failure.getClass() == IOException.class) {
             return String.valueOf(failure.getMessage());
@@ -486,34 +553,36 @@ final class BackupReplayer implements Closeable {
     private void flushPeriodically() throws IOException {
         if (nanoClock.getAsLong() - flushedNanos >= FLUSH_NANOS) {
             flushedNanos = nanoClock.getAsLong();
-            write(ReplayedStore::flush);
+            write(ReplayTarget::flush);
         }
     }
 
     private interface StoreChange {
-        void applyTo(ReplayedStore store) throws IOException;
+        void applyTo(ReplayTarget store) throws IOException;
     }
 
     /** Changes the store. After a failure, the next use opens the store again, which runs its recovery. */
     private void write(StoreChange change) throws IOException {
         try {
-            change.applyTo(openStore());
+            ReplayTarget open = openStore();
+            change.applyTo(open);
+            logSize = new LogSize(open.logBytes(), open.spareBytes());
         } catch (IOException | RuntimeException e) {
             closeStore();
             throw e;
         }
     }
 
-    private ReplayedStore openStore() throws IOException {
+    private ReplayTarget openStore() throws IOException {
         requireRunning();
         if (store.isEmpty()) {
-            store = Optional.of(ReplayedStore.open(location));
+            store = Optional.of(storage.open());
         }
         return store.get();
     }
 
     private void closeStore() throws IOException {
-        Optional<ReplayedStore> open = store;
+        Optional<ReplayTarget> open = store;
         store = Optional.empty();
         if (open.isPresent()) {
             open.get().close();

@@ -1,55 +1,52 @@
 package io.argosy.broker.restore;
 
+import static io.argosy.broker.restore.PromotionReports.FENCED;
+
 import com.google.protobuf.ByteString;
-import io.argosy.archive.ArchiveException;
 import io.argosy.archive.JournalHead;
 import io.argosy.archive.LogPosition;
 import io.argosy.archive.Seal;
-import io.argosy.archive.Timeline;
+import io.argosy.broker.leader.access.ClusterSettingsConverter;
 import io.argosy.broker.protocol.admin.AuditRecorder;
+import io.argosy.broker.protocol.admin.ClusterSettingsDiff;
 import io.argosy.broker.restore.BackupReplayer.Progress;
+import io.argosy.broker.restore.BackupReplayer.Replayed;
+import io.argosy.broker.restore.PromotionChecks.Result;
 import io.argosy.broker.restore.RestorePeers.Peer;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.proto.v1.ChangeNote;
+import io.argosy.proto.v1.CheckResult;
 import io.argosy.proto.v1.NoteKind;
 import io.argosy.proto.v1.PassedOnBy;
+import io.argosy.proto.v1.PromoteStandbyRequest;
 import io.argosy.proto.v1.Promotion;
+import io.argosy.proto.v1.PromotionCheck;
+import io.argosy.proto.v1.PromotionReport;
 import io.argosy.proto.v1.RestoreState;
-import io.argosy.proto.v1.SyncStandbyResponse;
-import io.argosy.raft.Membership;
 import io.argosy.wire.route.DescribeClusterService;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.random.RandomGenerator;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
  * Proposes the promotion of a broker group that is being restored from a backup. A promotion ends the restore, so that
- * the replicas can start as ordinary brokers. This class first checks that a promotion is possible. If the restored
- * group takes over from the original one, it then seals the backup against further writes by the original. Finally, it
- * chooses the last log entry to restore and the commands to append after it. {@link RestoreAgreement} spreads the
- * proposal to the other replicas. Every step can be repeated.
- *
- * @param writesBackup whether {@code backup.url} is set, so that the promoted group can continue the backup
+ * the replicas can start as ordinary brokers. A take-over runs the {@link PromotionChecks}, seals the backup
+ * against further writes by the original group, replays the rest, and runs the checks again. A copy seals nothing, and
+ * checks once. The proposal names the last log entry to restore and the commands to append after it, and
+ * {@link RestoreAgreement} spreads it to the other replicas. Every step can be repeated.
  */
 record Promoter(
-        RestoreConfig config,
-        boolean writesBackup,
-        ArchiveOpener archive,
+        RestoringReplica.Dependencies dependencies,
         RestoreFile file,
-        RestorePeers peers,
         RestoreAgreement agreement,
         BackupReplayer replayer,
-        InstantSource clock,
-        RandomGenerator random) {
+        ReplicaInspector inspector) {
 
     /**
      * The first Raft term of a restored broker group is this much higher than the highest term in the backup. The
@@ -68,200 +65,217 @@ record Promoter(
 
     private static final long TICKET_SHIFT_MAX = 1L << 33;
 
+    /** Runs the checks without promoting. */
+    PromotionReport check(PromoteStandbyRequest request) throws PromotionRejectedException, IOException {
+        List<Peer> peers = poll();
+        if (file.record().hasPromotion()) {
+            requireSame(request);
+            return PromotionReport.getDefaultInstance();
+        }
+        PromotionReport report = runChecks(request, () -> peers).report();
+        return report.toBuilder()
+                .setFenced(report.getFenced() || file.record().getFenced())
+                .build();
+    }
+
     /**
      * Proposes to end the restore (a promotion). Returns the promotion that this replica has accepted, which is an
      * earlier one if the request is a retry.
      *
      * @param caller the operator, for the audit log
      */
-    Promotion promote(boolean takeOver, PassedOnBy caller) throws PromotionRejectedException, IOException {
-        Membership membership =
-                file.membership().orElseThrow(() -> new PromotionRejectedException(agreement.waitingFor()));
-        peers.awaitConnections();
-        List<Peer> responses = peers.ask(false);
-        agreement.update(responses);
+    Promotion promote(PromoteStandbyRequest request, PassedOnBy caller) throws PromotionRejectedException, IOException {
+        List<Peer> peers = poll();
         if (!file.record().hasPromotion()) {
-            requireMajority(membership, responses);
-            requireReplayed(replayer.progress(), takeOver);
-            ByteString replaced = takeOver ? seal(membership.groupUuid()) : ByteString.EMPTY;
-            // Pause the replay on the other replicas before reading the end of the backup here. No replica can then
-            // have replayed beyond that end.
-            var unused = peers.ask(true);
             try {
-                Progress progress = replayer.catchUp();
-                requireReplayed(progress, takeOver);
-                agreement.accept(propose(takeOver, progress, caller)
-                        .setReplacedGroupUuid(replaced)
-                        .build());
-            } finally {
-                replayer.resume();
+                if (request.getTakeOver()) {
+                    seal(request, requirePassed(runChecks(request, () -> peers)));
+                }
+                checkAndPropose(request, caller);
+            } catch (IOException | RuntimeException e) {
+                if (file.record().getFenced()) {
+                    throw new IOException(BackupReplayer.reason(e) + "; " + FENCED, e);
+                }
+                throw e;
             }
         }
+        requireSame(request);
+        return file.record().getPromotion();
+    }
+
+    private List<Peer> poll() throws PromotionRejectedException, IOException {
+        if (file.membership().isEmpty()) {
+            throw new PromotionRejectedException(agreement.waitingFor());
+        }
+        dependencies.peers().awaitConnections();
+        List<Peer> peers = dependencies.peers().ask(false);
+        agreement.update(peers);
+        return peers;
+    }
+
+    /** Rejects a request that differs from the promotion that this replica has accepted. */
+    private void requireSame(PromoteStandbyRequest request) throws PromotionRejectedException {
         Promotion accepted = file.record().getPromotion();
-        if (accepted.getTakeOver() != takeOver) {
+        if (accepted.getTakeOver() != request.getTakeOver()) {
             throw new PromotionRejectedException("the broker group was already promoted with "
                     + (accepted.getTakeOver() ? "--take-over" : "--copy"));
         }
-        return accepted;
+        if (!request.getExpectedMark().isEmpty() && !request.getExpectedMark().equals(accepted.getMark())) {
+            throw new PromotionRejectedException(
+                    "the broker group was already promoted without the mark " + request.getExpectedMark());
+        }
     }
 
-    private void requireMajority(Membership membership, List<Peer> responses) throws PromotionRejectedException {
-        List<SyncStandbyResponse> members = agreement.members(responses);
-        if (members.size() + 1 < membership.majority()) {
-            throw new PromotionRejectedException("a promotion needs " + membership.majority() + " of "
-                    + membership.voters().size() + " replicas: "
-                    + responses.stream()
-                            .filter(peer ->
-                                    peer.restoring().filter(members::contains).isEmpty())
-                            .map(peer -> peer.name() + " "
-                                    + (peer.failure().isEmpty() ? "is not part of this restore" : peer.failure()))
-                            .collect(Collectors.joining("; ")));
-        }
-        long targetMillis = config.to().map(Instant::toEpochMilli).orElse(0L);
-        for (SyncStandbyResponse member : members) {
-            if (member.getInfo().getTargetMillis() != targetMillis) {
-                throw new PromotionRejectedException("replica " + member.getReplicaId()
-                        + " has another time in restore.to: use the same value and time zone on all replicas");
+    private void checkAndPropose(PromoteStandbyRequest request, PassedOnBy caller)
+            throws PromotionRejectedException, IOException {
+        // Pause the replay on the other replicas before reading the end of the backup here. No replica can then have
+        // replayed beyond that end.
+        List<Peer> paused = dependencies.peers().ask(true);
+        replayer.hold();
+        try {
+            // After a failed replay, the longest replica sets the end, and it may have finished a chunk since the
+            // pause.
+            Result checked = requirePassed(runChecks(
+                    request,
+                    () -> replayer.progress().state() == RestoreState.RESTORE_STATE_FAILED
+                            ? dependencies.peers().ask(true)
+                            : paused));
+            if (request.getTakeOver() && !checked.report().getFenced()) {
+                throw new PromotionRejectedException(
+                        "the backup changed during the promotion, and its writer is not fenced: run the command again");
             }
+            agreement.accept(propose(request, checked, caller));
+        } finally {
+            replayer.resume();
         }
     }
 
-    /**
-     * Rejects the promotion if the replay of the backup has not reached its end. There is one exception, so that an
-     * outage of the object store cannot prevent a failover. A standby cluster that cannot read the backup may be
-     * promoted as an independent copy, with the entries that it has.
-     */
-    private void requireReplayed(Progress progress, boolean takeOver) throws PromotionRejectedException {
-        boolean failed = progress.state() == RestoreState.RESTORE_STATE_FAILED;
-        boolean mayCopy = config.to().isEmpty() && progress.position().isPresent();
-        if (failed && (takeOver || !mayCopy)) {
-            throw new PromotionRejectedException("the replay has stopped: " + progress.problem()
-                    + (mayCopy ? ". --copy promotes what was replayed, without fencing the original group" : ""));
+    private Result runChecks(PromoteStandbyRequest request, Supplier<List<Peer>> peers)
+            throws PromotionRejectedException, IOException {
+        requireReplayed(replayer.progress());
+        Replayed replayed = replayer.catchUp();
+        requireReplayed(replayed.progress());
+        List<Peer> responses = peers.get();
+        return new PromotionChecks(
+                        inspector, request, file.membership().orElseThrow(), replayed, agreement.members(responses))
+                .run(responses);
+    }
+
+    /** Rejects the request if the replica has no data that could be checked. */
+    private void requireReplayed(Progress progress) throws PromotionRejectedException {
+        if (progress.state() == RestoreState.RESTORE_STATE_FAILED
+                && (dependencies.config().to().isPresent()
+                        || progress.position().isEmpty())) {
+            throw rejected("the replay has stopped: " + progress.problem(), false);
         }
         if (progress.state() == RestoreState.RESTORE_STATE_REPLAYING
                 || progress.position().isEmpty()) {
-            throw new PromotionRejectedException(
-                    "the replay is at " + progress.percent() + " %: wait until 'argosy backup status' shows its end");
+            throw rejected(
+                    "the replay is at " + progress.percent() + " %: wait until 'argosy backup status' shows its end",
+                    false);
         }
+    }
+
+    private Result requirePassed(Result checked) throws PromotionRejectedException {
+        Optional<String> failures = PromotionReports.failures(checked.report());
+        if (failures.isPresent()) {
+            throw rejected(failures.get(), checked.report().getFenced());
+        }
+        return checked;
+    }
+
+    private PromotionRejectedException rejected(String reason, boolean fenced) {
+        return new PromotionRejectedException(fenced || file.record().getFenced() ? reason + "; " + FENCED : reason);
     }
 
     /**
-     * Seals the backup's current timeline (the log history that is being written). The original broker group stops at
-     * its next write to the backup.
-     *
-     * @return the UUID of the original group
+     * Seals the timeline that was checked. The original broker group stops at its next access to the backup. If another
+     * write prevents the seal, the second run of the checks reports it.
      */
-    private ByteString seal(UUID groupUuid) throws PromotionRejectedException, IOException {
-        if (!writesBackup) {
-            throw new PromotionRejectedException(
-                    "a take-over continues the backup, but backup.url is not set: set it to " + config.from()
-                            + " and restart the replicas, which keep what they have replayed");
+    private void seal(PromoteStandbyRequest request, Result checked) throws IOException {
+        UUID self = file.membership().orElseThrow().groupUuid();
+        UUID timeline = checked.backup().orElseThrow().current().id();
+        Seal seal = new Seal(Seal.Reason.TAKE_OVER, self, checked.nowMillis());
+        try {
+            JournalHead head = dependencies.archive().open().seal(timeline, seal);
+            file.update(record -> record.setFenced(BackupView.isSealedBy(head, self)));
+        } catch (IOException e) {
+            throw new IOException(
+                    BackupReplayer.reason(e) + "; the seal may have been written, so the primary may be fenced", e);
         }
-        UUID current = currentTimeline().id();
-        JournalHead sealed = archive.open().seal(current, new Seal(Seal.Reason.TAKE_OVER, groupUuid, clock.millis()));
-        Seal seal = sealed.seal().orElseThrow();
-        if (seal.reason() != Seal.Reason.TAKE_OVER) {
-            throw new PromotionRejectedException("the original group cannot be fenced, because it has ended timeline "
-                    + current + " and not yet begun the next one. Run the command again; if the original group no"
-                    + " longer exists, promote with --copy and run 'argosy backup enable'");
-        }
-        if (!seal.successorGroupUuid().equals(groupUuid)) {
-            throw new PromotionRejectedException("another broker group (" + seal.successorGroupUuid()
-                    + ") took over this backup at " + Instant.ofEpochMilli(seal.timeMillis())
-                    + ". If that group no longer exists, promote with --copy and run 'argosy backup enable'");
-        }
-        return DescribeClusterService.bytes(sealed.owner().groupUuid());
     }
 
-    /**
-     * Returns the backup timeline (log history) that the original broker group writes or last wrote. It may be newer
-     * than the timeline that is being restored.
-     */
-    private Timeline currentTimeline() throws IOException {
-        Optional<Timeline> restored =
-                archive.open().timeline(UUID.fromString(file.record().getTimeline()));
-        if (restored.isPresent() && restored.get().head().seal().isEmpty()) {
-            return restored.get();
-        }
-        return archive.open()
-                .currentTimeline()
-                .orElseThrow(() -> new IOException(config.from() + " contains no backup"));
-    }
-
-    private Promotion.Builder propose(boolean takeOver, Progress progress, PassedOnBy caller) throws IOException {
-        String timeline = file.record().getTimeline();
-        LogPosition end = progress.position().orElseThrow();
-        if (progress.state() == RestoreState.RESTORE_STATE_FAILED) {
-            // Ask the other replicas for their positions again. A replica may have replayed one more chunk of the
-            // backup after it was told to pause.
-            for (SyncStandbyResponse other : agreement.members(peers.ask(true))) {
-                if (other.getRecord().getTimeline().equals(timeline)
-                        && other.getInfo().getReplayedIndex() > end.index()) {
-                    end = new LogPosition(
-                            other.getInfo().getReplayedIndex(),
-                            other.getReplayedTerm(),
-                            other.getInfo().getReplayedMillis(),
-                            0);
-                }
-            }
-        }
-        long nowMillis = clock.millis();
+    private Promotion propose(PromoteStandbyRequest request, Result checked, PassedOnBy caller) {
+        boolean takeOver = request.getTakeOver();
+        String timeline = checked.replayed().timeline();
+        LogPosition end = checked.end();
+        long nowMillis = checked.nowMillis();
+        List<PromotionCheck> losses = PromotionReports.with(checked.report(), CheckResult.CHECK_RESULT_ACCEPTED);
         List<Command> commands = new ArrayList<>();
         commands.add(new MarkRestored(
                 nowMillis,
-                random.nextLong(TICKET_SHIFT_MIN, TICKET_SHIFT_MAX),
+                dependencies.random().nextLong(TICKET_SHIFT_MIN, TICKET_SHIFT_MAX),
                 takeOver ? Optional.of(UUID.fromString(timeline)) : Optional.empty()));
-        long highestTerm = end.term();
-        String warning = progress.problem();
-        try {
-            Timeline current = currentTimeline();
-            JournalHead head = current.head();
-            highestTerm = Math.max(highestTerm, head.last().term());
-            boolean reachesEnd = current.id().toString().equals(timeline)
-                    && end.index() == head.last().index();
-            if (takeOver && config.to().isEmpty() && !reachesEnd) {
-                warning = "the backup ends at entry " + head.last().index() + " of timeline " + current.id() + ", "
-                        + head.last().time() + ", which the replay could not reach";
-            }
-            current.newestUsers().ifPresent(users -> commands.add(asCopy(users, nowMillis)));
-            for (Timeline each : archive.open().timelines()) {
-                highestTerm = Math.max(highestTerm, each.head().last().term());
-            }
-        } catch (IOException e) {
-            // A damaged backup object only causes a warning. Retrying would not repair it, and in a take-over the
-            // original broker group has already been stopped.
-            if (!(e instanceof ArchiveException) && (takeOver || config.to().isPresent())) {
-                throw e;
-            }
-            warning = warning.isEmpty() ? String.valueOf(e.getMessage()) : warning;
+        if (checked.newerUsers().isPresent()) {
+            commands.addAll(installUsers(
+                    checked.replayed().users(), checked.newerUsers().get(), caller, nowMillis));
         }
         ChangeNote event = ChangeNote.newBuilder()
                 .setKind(NoteKind.NOTE_KIND_CHANGE)
                 .setBy(caller)
                 .setAction("promote broker group")
                 .setDetails((takeOver ? "take-over" : "copy") + ", restored to " + end.time() + ", last index "
-                        + end.index() + ", timeline " + timeline)
+                        + end.index() + ", timeline " + timeline
+                        + losses.stream()
+                                .map(check -> ", accepted loss " + check.getLoss())
+                                .distinct()
+                                .collect(Collectors.joining()))
                 .build();
         commands.addAll(AuditRecorder.commandsOfCompletedChange(event, nowMillis));
         return Promotion.newBuilder()
-                .setId(random.nextLong())
+                .setId(dependencies.random().nextLong())
                 .setTakeOver(takeOver)
                 .setTimeline(timeline)
                 .setEndIndex(end.index())
                 .setEndMillis(end.timeMillis())
-                .setTerm(highestTerm + TERM_DISTANCE)
+                .setMark(request.getExpectedMark())
+                .setTerm(Math.max(
+                                end.term(),
+                                checked.backup().map(BackupView::highestTerm).orElse(0L))
+                        + TERM_DISTANCE)
                 .addAllCommands(commands.stream()
                         .map(command -> ByteString.copyFrom(command.encode()))
                         .toList())
-                .setWarning(warning);
+                .setWarning(losses.stream().map(PromotionCheck::getDetail).collect(Collectors.joining("; ")))
+                .setReplacedGroupUuid(checked.backup()
+                        .filter(view -> takeOver)
+                        .map(view -> DescribeClusterService.bytes(
+                                view.current().head().owner().groupUuid()))
+                        .orElse(ByteString.EMPTY))
+                .build();
     }
 
     /**
-     * Returns the command that installs the newest users and permissions from the backup. A user who was revoked after
-     * the restored point in time thus stays revoked.
+     * Returns the commands that install the newest users and permissions, so that a user who was revoked after the
+     * restored time stays revoked. The restore discards the audit events of those changes, so they are recorded again.
      */
-    private static Command asCopy(ByteBuffer archived, long nowMillis) {
-        ReplaceClusterSettings newest = ReplaceClusterSettings.decode(archived);
-        return new ReplaceClusterSettings(nowMillis, ReplaceClusterSettings.COPY, newest.version(), newest.content());
+    private static List<Command> installUsers(
+            Optional<ReplaceClusterSettings> restored,
+            ReplaceClusterSettings newest,
+            PassedOnBy caller,
+            long nowMillis) {
+        List<Command> commands = new ArrayList<>();
+        commands.add(
+                new ReplaceClusterSettings(nowMillis, ReplaceClusterSettings.COPY, newest.version(), newest.content()));
+        for (String changes : ClusterSettingsDiff.parts(restored, ClusterSettingsConverter.toProto(newest))) {
+            ChangeNote event = ChangeNote.newBuilder()
+                    .setKind(NoteKind.NOTE_KIND_RIGHTS)
+                    .setBy(caller)
+                    .setAction("keep newer users and permissions")
+                    .setDetails(changes)
+                    .build();
+            commands.addAll(AuditRecorder.commandsOfCompletedChange(event, nowMillis));
+        }
+        return commands;
     }
 }

@@ -19,7 +19,6 @@ import io.argosy.raft.storage.Disk;
 import io.argosy.raft.storage.DiskReplicaStore;
 import io.argosy.raft.storage.ImportedStores;
 import io.argosy.raft.storage.RaftLog;
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -36,7 +35,7 @@ import java.util.UUID;
  * <p>The state can be ahead of the log. A restore first installs a checkpoint of the state, which contains no message
  * bodies. It then appends the older log entries that hold those bodies, without applying them again.
  */
-final class ReplayedStore implements Closeable {
+final class ReplayedStore implements ReplayTarget {
 
     private static final String STATE = "state";
 
@@ -134,34 +133,49 @@ final class ReplayedStore implements Closeable {
         }
     }
 
-    ReplicatedState state() {
+    @Override
+    public ReplicatedState state() {
         return state;
     }
 
-    long firstIndex() {
+    @Override
+    public long firstIndex() {
         return log.firstIndex();
     }
 
-    long lastIndex() {
+    @Override
+    public long lastIndex() {
         return log.lastIndex();
     }
 
-    long lastTerm() {
+    @Override
+    public long lastTerm() {
         List<TermStart> terms = log.terms();
         return terms.get(terms.size() - 1).term();
     }
 
-    long appliedIndex() {
+    @Override
+    public long logBytes() {
+        return log.sizeBytes();
+    }
+
+    @Override
+    public long spareBytes() {
+        return log.spareBytes();
+    }
+
+    @Override
+    public long appliedIndex() {
         return stateStore.appliedIndex();
     }
 
-    /** Returns whether the last applied entry is exactly the last entry of the log. */
-    boolean isConsistent() {
+    @Override
+    public boolean isConsistent() {
         return appliedIndex() == lastIndex();
     }
 
-    /** Returns whether the last entry of the log is the one at the given position of a backup. */
-    boolean endsAt(LogPosition position) throws IOException {
+    @Override
+    public boolean endsAt(LogPosition position) throws IOException {
         if (position.index() != lastIndex() || position.term() != lastTerm()) {
             return false;
         }
@@ -172,20 +186,16 @@ final class ReplayedStore implements Closeable {
         return last.type() != EntryType.COMMAND || position.matches(last.term(), last.payloadCrc());
     }
 
-    /**
-     * Truncates the log after the given index, and applies all remaining entries that are not applied yet. The state
-     * must not be past that index. Unapplied entries exist after a restart, because the state is flushed less often
-     * than the log.
-     */
-    void applyLogUpTo(long index) throws IOException {
+    @Override
+    public void applyLogUpTo(long index) throws IOException {
         log.truncateFrom(index + 1);
         while (appliedIndex() < lastIndex()) {
             apply(log.read(appliedIndex() + 1, READ_BYTES));
         }
     }
 
-    /** Appends the entries that follow the log's last entry, and applies those that the state does not contain. */
-    void append(List<ArchivedEntry> archived) throws IOException {
+    @Override
+    public void append(List<ArchivedEntry> archived) throws IOException {
         List<LogEntry> entries = archived.stream().map(ReplayedStore::imported).toList();
         log.append(entries);
         unsynced = true;
@@ -193,7 +203,11 @@ final class ReplayedStore implements Closeable {
         if (machine.unflushedBytes() >= FLUSH_BYTES) {
             flush();
         }
-        // Apply retention. Only whole log segments are deleted, and only if the flushed state includes their entries.
+        deleteTrimmed();
+    }
+
+    private void deleteTrimmed() throws IOException {
+        // Only whole log segments are deleted, and only if the flushed state includes their entries.
         long trimIndex = Math.min(state.queues().trimIndex(), machine.durableAppliedIndex());
         if (trimIndex >= log.firstIndex()
                 && trimIndex <= lastIndex()
@@ -222,26 +236,23 @@ final class ReplayedStore implements Closeable {
         }
     }
 
-    /** Makes the log durable. */
-    void sync() throws IOException {
+    @Override
+    public void sync() throws IOException {
         if (unsynced) {
             log.sync();
             unsynced = false;
         }
     }
 
-    /** Makes the log and the state durable. */
-    void flush() throws IOException {
+    @Override
+    public void flush() throws IOException {
         sync();
         machine.flush();
+        deleteTrimmed();
     }
 
-    /**
-     * Ends the restore, and prepares this replica to start Raft. If the replica has replayed the whole log, the
-     * commands that finish the restore are appended, and the first leader commits them. Otherwise the replica is marked
-     * as lacking entries, so that only a replica with the whole log can be elected.
-     */
-    void promote(Promotion promotion) throws IOException {
+    @Override
+    public void promote(Promotion promotion) throws IOException {
         long index = promotion.getEndIndex();
         boolean complete = lastIndex() == index && promotion.getCommandsCount() > 0;
         LogEnd missing = complete ? LogEnd.NONE : new LogEnd(promotion.getTerm(), index + 1);

@@ -6,9 +6,11 @@ import io.argosy.broker.protocol.admin.AdminResponses;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.InspectStandbyRequest;
 import io.argosy.proto.v1.PassedOnBy;
 import io.argosy.proto.v1.PromoteStandbyRequest;
 import io.argosy.proto.v1.PromoteStandbyResponse;
+import io.argosy.proto.v1.ReplicaFacts;
 import io.argosy.proto.v1.StandbyGrpc;
 import io.argosy.proto.v1.SyncStandbyRequest;
 import io.argosy.proto.v1.SyncStandbyResponse;
@@ -20,6 +22,7 @@ import io.argosy.wire.name.HostPortFormat;
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
@@ -28,6 +31,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -87,13 +91,22 @@ public final class RestoreListener implements AutoCloseable {
         }
 
         @Override
+        public void inspect(InspectStandbyRequest request, StreamObserver<ReplicaFacts> caller) {
+            inBackground(caller, () -> replica.inspect(request));
+        }
+
+        @Override
+        public void checkPromotion(PromoteStandbyRequest request, StreamObserver<PromoteStandbyResponse> caller) {
+            runAlone(caller, response -> response.setReport(replica.check(request)));
+        }
+
+        @Override
+        public void promoteChecked(PromoteStandbyRequest request, StreamObserver<PromoteStandbyResponse> caller) {
+            promote(request, caller);
+        }
+
+        @Override
         public void promote(PromoteStandbyRequest request, StreamObserver<PromoteStandbyResponse> caller) {
-            if (!promoting.compareAndSet(false, true)) {
-                respond(
-                        caller,
-                        failure(AdminCode.ADMIN_CODE_NO_LEADER, "an earlier promotion request is still running"));
-                return;
-            }
             PassedOnBy operator = PassedOnBy.newBuilder()
                     .setPrincipal(Objects.requireNonNullElse(PeerAuthenticator.PRINCIPAL.get(), ""))
                     .setAddress(
@@ -106,26 +119,38 @@ public final class RestoreListener implements AutoCloseable {
                     request.getTakeOver(),
                     operator.getPrincipal(),
                     operator.getAddress());
-            DaemonThreads.named("restore-promotion")
-                    .newThread(() -> {
-                        PromoteStandbyResponse response;
-                        try {
-                            response = promoteNow(request.getTakeOver(), operator);
-                        } finally {
-                            promoting.set(false);
-                        }
-                        respond(caller, response);
-                    })
-                    .start();
+            runAlone(caller, response -> response.setPromotion(replica.promote(request, operator)));
         }
     }
 
-    private PromoteStandbyResponse promoteNow(boolean takeOver, PassedOnBy operator) {
+    private interface PromotionCall {
+        void fill(PromoteStandbyResponse.Builder response) throws PromotionRejectedException, IOException;
+    }
+
+    private void runAlone(StreamObserver<PromoteStandbyResponse> caller, PromotionCall call) {
+        if (promoting.compareAndSet(false, true)) {
+            inBackground(caller, () -> run(call));
+        } else {
+            respond(caller, failure(AdminCode.ADMIN_CODE_NO_LEADER, "an earlier promotion request is still running"));
+        }
+    }
+
+    private static <A> void inBackground(StreamObserver<A> caller, Supplier<A> response) {
+        Runnable task = () -> {
+            try {
+                respond(caller, response.get());
+            } catch (RuntimeException e) {
+                caller.onError(Status.INTERNAL.withDescription(e.toString()).asException());
+            }
+        };
+        DaemonThreads.named("restore-promotion").newThread(task).start();
+    }
+
+    private PromoteStandbyResponse run(PromotionCall call) {
         try {
-            return PromoteStandbyResponse.newBuilder()
-                    .setStatus(AdminResponses.OK)
-                    .setPromotion(replica.promote(takeOver, operator))
-                    .build();
+            var response = PromoteStandbyResponse.newBuilder().setStatus(AdminResponses.OK);
+            call.fill(response);
+            return response.build();
         } catch (PromotionRejectedException e) {
             return failure(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, String.valueOf(e.getMessage()));
         } catch (IOException | RuntimeException e) {
@@ -133,6 +158,8 @@ public final class RestoreListener implements AutoCloseable {
             return failure(
                     AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME,
                     "the promotion did not finish: " + e.getMessage() + ". Run the command again");
+        } finally {
+            promoting.set(false);
         }
     }
 

@@ -1,10 +1,15 @@
 package io.argosy.broker.restore;
 
 import io.argosy.archive.LogPosition;
+import io.argosy.broker.leader.retention.LogCapacity;
 import io.argosy.broker.restore.BackupReplayer.Progress;
 import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.InspectStandbyRequest;
 import io.argosy.proto.v1.PassedOnBy;
+import io.argosy.proto.v1.PromoteStandbyRequest;
 import io.argosy.proto.v1.Promotion;
+import io.argosy.proto.v1.PromotionReport;
+import io.argosy.proto.v1.ReplicaFacts;
 import io.argosy.proto.v1.RestoreInfo;
 import io.argosy.proto.v1.RestoreRecord;
 import io.argosy.proto.v1.RestoreState;
@@ -13,7 +18,7 @@ import io.argosy.raft.RaftConfig;
 import io.argosy.raft.storage.Disk;
 import io.argosy.server.config.HostPort;
 import io.argosy.server.process.ServerVersion;
-import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.grpc.DaemonThreads;
 import io.argosy.wire.route.DescribeClusterService;
 import java.io.Closeable;
@@ -21,13 +26,12 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Optional;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
@@ -48,37 +52,45 @@ public final class RestoringReplica implements Closeable {
      */
     private static final Duration PAUSE = Duration.ofSeconds(30);
 
-    private static final int READ_AHEAD_THREADS = 3;
-
     /**
      * The settings and components that a restore from a backup needs.
      *
-     * @param writesBackup whether {@code backup.url} is set
-     * @param stateBytes the native memory of the state store
+     * @param archive the backup in {@code restore.from}
+     * @param backupArchive the backup in {@code backup.url}, if that is set
+     * @param disk stores the {@link RestoreFile}
+     * @param capacity the capacity that the log will have after the promotion
      * @param adminAddresses the admin addresses of all replicas, including this one
      * @param reloadCredentials reads a changed cluster secret or certificate; called periodically
      */
     public record Dependencies(
             RestoreConfig config,
-            boolean writesBackup,
             ArchiveOpener archive,
+            Optional<ArchiveOpener> backupArchive,
+            Duration backupInterval,
             RaftConfig raft,
-            long stateBytes,
             Disk disk,
+            ReplayStorage storage,
+            LogCapacity capacity,
+            ClusterSecret secret,
             SortedMap<Integer, HostPort> adminAddresses,
-            PeerProver prover,
+            RestorePeers peers,
+            Executor readAhead,
             Runnable reloadCredentials,
             InstantSource clock,
             LongSupplier nanoClock,
-            RandomGenerator random) {}
+            RandomGenerator random) {
+
+        UUID newUuid() {
+            return new UUID(random.nextLong(), random.nextLong());
+        }
+    }
 
     private final Dependencies dependencies;
     private final RestoreFile file;
-    private final RestorePeers peers;
     private final RestoreAgreement agreement;
     private final BackupReplayer replayer;
     private final Promoter promoter;
-    private final ExecutorService readAhead;
+    private final ReplicaInspector inspector;
     private final long startedMillis;
     private final CountDownLatch closed = new CountDownLatch(1);
     private final CompletableFuture<Void> done = new CompletableFuture<>();
@@ -89,32 +101,15 @@ public final class RestoringReplica implements Closeable {
         this.dependencies = dependencies;
         RaftConfig raft = dependencies.raft;
         file = RestoreFile.open(dependencies.disk, raft.dataFolder());
-        SortedMap<Integer, HostPort> others = new TreeMap<>(dependencies.adminAddresses);
-        others.remove(raft.self().value());
-        peers = new RestorePeers(others, dependencies.prover);
-        agreement = new RestoreAgreement(raft, file, UUID::randomUUID);
-        readAhead = Executors.newFixedThreadPool(READ_AHEAD_THREADS, DaemonThreads.numbered("restore-reader"));
-        replayer = new BackupReplayer(
-                dependencies.config,
-                dependencies.archive,
-                file,
-                new ReplayedStore.Location(dependencies.disk, raft, dependencies.stateBytes),
-                readAhead,
-                dependencies.nanoClock);
-        promoter = new Promoter(
-                dependencies.config,
-                dependencies.writesBackup,
-                dependencies.archive,
-                file,
-                peers,
-                agreement,
-                replayer,
-                dependencies.clock,
-                dependencies.random);
+        agreement = new RestoreAgreement(raft, file, dependencies::newUuid);
+        replayer = new BackupReplayer(dependencies, file);
+        inspector = new ReplicaInspector(dependencies, replayer);
+        promoter = new Promoter(dependencies, file, agreement, replayer, inspector);
         startedMillis = dependencies.clock.millis();
         pausedUntilNanos = dependencies.nanoClock.getAsLong();
     }
 
+    /** Starts the threads that repeat {@link #poll} and {@link #replay}. */
     public void start() {
         repeat("restore-peers", this::poll);
         repeat("restore-replay", this::replay);
@@ -160,11 +155,12 @@ public final class RestoringReplica implements Closeable {
         }
     }
 
-    private Duration poll() throws IOException {
+    /** Polls the other replicas once, and returns the time until the next poll is due. */
+    public Duration poll() throws IOException {
         dependencies.reloadCredentials.run();
         // While this replica is preparing to end the restore, each poll asks the other replicas to keep their replay
         // paused.
-        var responses = peers.ask(replayer.isHeld());
+        var responses = dependencies.peers.ask(replayer.isHeld());
         synchronized (agreement) {
             // Do not write to the data directory after close(), because the broker may be using it by then.
             if (closed.getCount() > 0) {
@@ -177,7 +173,8 @@ public final class RestoringReplica implements Closeable {
         return POLL;
     }
 
-    private Duration replay() throws IOException {
+    /** Takes one step of the replay, and returns the time until the next step is due. */
+    public Duration replay() throws IOException {
         RestoreRecord record = file.record();
         if (record.getDecided()) {
             if (record.getFinished() || replayer.stepTo(record.getPromotion())) {
@@ -193,14 +190,26 @@ public final class RestoringReplica implements Closeable {
      * Promotes the broker group: ends the restore, so that its replicas start as ordinary brokers. Returns once this
      * replica has accepted the promotion. The remaining steps run in the background.
      *
-     * @param takeOver whether to stop the original broker group and continue its backup
      * @param caller the operator, for the audit log
      * @throws IOException if the backup or the data directory is inaccessible; the call can be repeated
      */
-    public Promotion promote(boolean takeOver, PassedOnBy caller) throws PromotionRejectedException, IOException {
+    public Promotion promote(PromoteStandbyRequest request, PassedOnBy caller)
+            throws PromotionRejectedException, IOException {
         synchronized (promoter) {
-            return RestoreFile.withoutCommands(promoter.promote(takeOver, caller));
+            return RestoreFile.withoutCommands(promoter.promote(request, caller));
         }
+    }
+
+    /** Runs the checks of a promotion without promoting. The report has no checks if the group is already promoted. */
+    public PromotionReport check(PromoteStandbyRequest request) throws PromotionRejectedException, IOException {
+        synchronized (promoter) {
+            return promoter.check(request);
+        }
+    }
+
+    /** Responds to {@link RestorePeers#inspect}. Blocks on the object store. */
+    public ReplicaFacts inspect(InspectStandbyRequest request) {
+        return inspector.inspect(request);
     }
 
     /** Returns the state of the restore. Does not block. */
@@ -211,8 +220,11 @@ public final class RestoringReplica implements Closeable {
     private RestoreInfo info(Progress progress) {
         RestoreRecord record = file.record();
         RestoreConfig config = dependencies.config;
+        boolean stalled = progress.state() == RestoreState.RESTORE_STATE_FOLLOWING
+                && !progress.problem().isEmpty();
         RestoreInfo.Builder info = RestoreInfo.newBuilder()
-                .setState(progress.state())
+                .setState(stalled ? RestoreState.RESTORE_STATE_READY : progress.state())
+                .setChecksPromotion(true)
                 .setSource(config.from())
                 .setTargetMillis(config.to().map(Instant::toEpochMilli).orElse(0L))
                 .setPercent(progress.percent())
@@ -237,12 +249,18 @@ public final class RestoringReplica implements Closeable {
     public String whyNotServing() {
         RestoreInfo info = info();
         String promote = "; 'argosy backup promote' starts the broker group";
+        String standby = "a standby of " + info.getSource() + ", " + info.getLagMillis() / 1000 + " s behind";
         return switch (info.getState()) {
             case RESTORE_STATE_WAITING -> info.getProblem();
             case RESTORE_STATE_REPLAYING -> "replaying " + info.getSource() + ", " + info.getPercent() + " % done";
-            case RESTORE_STATE_FOLLOWING ->
-                "a standby of " + info.getSource() + ", " + info.getLagMillis() / 1000 + " s behind" + promote;
-            case RESTORE_STATE_READY -> "restored to " + Instant.ofEpochMilli(info.getTargetMillis()) + promote;
+            case RESTORE_STATE_FOLLOWING -> standby + promote;
+            case RESTORE_STATE_READY ->
+                dependencies
+                                .config
+                                .to()
+                                .map(time -> "restored to " + Instant.ofEpochMilli(info.getTargetMillis()))
+                                .orElse(standby + " and stalled, because " + info.getProblem())
+                        + promote;
             case RESTORE_STATE_FAILED -> "the replay has stopped: " + info.getProblem();
             case RESTORE_STATE_PROMOTING, RESTORE_STATE_PROMOTED, UNRECOGNIZED -> "the broker group is being promoted";
         };
@@ -260,7 +278,8 @@ public final class RestoringReplica implements Closeable {
         return response;
     }
 
-    SyncStandbyResponse sync(boolean pause) {
+    /** Responds to {@link RestorePeers#ask}. Does not block. */
+    public SyncStandbyResponse sync(boolean pause) {
         if (pause) {
             pausedUntilNanos = dependencies.nanoClock.getAsLong() + PAUSE.toNanos();
         }
@@ -280,11 +299,6 @@ public final class RestoringReplica implements Closeable {
         synchronized (agreement) {
             closed.countDown();
         }
-        peers.close();
-        try {
-            replayer.close();
-        } finally {
-            readAhead.shutdownNow();
-        }
+        replayer.close();
     }
 }

@@ -3,24 +3,37 @@ package io.argosy.broker.restore;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.argosy.archive.Archive;
 import io.argosy.archive.ArchiveKeys;
 import io.argosy.archive.ArchivedEntry;
 import io.argosy.archive.CheckpointUpload;
 import io.argosy.archive.ChunkBuilder;
+import io.argosy.archive.ClampedPeriod;
 import io.argosy.archive.InMemoryStore;
 import io.argosy.archive.InMemoryStore.Fault;
 import io.argosy.archive.InMemoryStore.FaultPolicy;
 import io.argosy.archive.JournalWriter;
 import io.argosy.archive.LogPosition;
 import io.argosy.archive.Seal;
+import io.argosy.archive.Timeline;
 import io.argosy.archive.TimelineOwner;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.RecordAuditEvent;
+import io.argosy.broker.state.command.ReplaceClusterSettings;
+import io.argosy.broker.state.command.SettingsVersion;
 import io.argosy.broker.state.store.RocksStateStore;
+import io.argosy.proto.v1.ChangeNote;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.InspectStandbyRequest;
+import io.argosy.proto.v1.NoteKind;
 import io.argosy.proto.v1.PassedOnBy;
+import io.argosy.proto.v1.PromoteStandbyRequest;
 import io.argosy.proto.v1.Promotion;
+import io.argosy.proto.v1.PromotionReport;
+import io.argosy.proto.v1.ReplicaFacts;
+import io.argosy.proto.v1.RestoreInfo;
 import io.argosy.proto.v1.StandbyGrpc;
 import io.argosy.proto.v1.SyncStandbyRequest;
 import io.argosy.proto.v1.SyncStandbyResponse;
@@ -30,6 +43,7 @@ import io.argosy.raft.RaftConfig;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.storage.FileSystemDisk;
 import io.argosy.server.config.HostPort;
+import io.argosy.wire.access.UserSecretCipher;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.auth.PeerProver;
@@ -52,16 +66,17 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Promotes a standby with one replica on the test's thread, while the test acts as the primary. */
+/** Promotes a standby on the test's thread, while the test acts as the primary. */
 final class PromoterTest {
 
     private static final long MILLIS = 1_700_000_000_000L;
@@ -72,6 +87,10 @@ final class PromoterTest {
     private static final Seal RESET = new Seal(Seal.Reason.RESET, PRIMARY.groupUuid(), MILLIS);
     private static final ClusterSecret SECRET =
             ClusterSecret.of("a secret for this test".getBytes(StandardCharsets.UTF_8));
+    private static final long HOUR = 3_600_000;
+    private static final PromoteStandbyRequest COPY = PromoteStandbyRequest.getDefaultInstance();
+    private static final PromoteStandbyRequest TAKE_OVER =
+            PromoteStandbyRequest.newBuilder().setTakeOver(true).build();
     private static final PassedOnBy OPERATOR = PassedOnBy.getDefaultInstance();
 
     @TempDir
@@ -82,11 +101,17 @@ final class PromoterTest {
 
     private final Archive archive = new Archive(store.withFaults(FaultPolicy.NONE), ArchiveKeys.NONE, "g1");
     private JournalWriter primary;
+    private RestoreFile file;
+    private long nowMillis = MILLIS;
+    private long capacityBytes = 1 << 30;
+    private ClusterSecret secret = SECRET;
+    private InMemoryStore backupStore = store;
     private Optional<BackupReplayer> started = Optional.empty();
     private Optional<Instant> restoreTo = Optional.empty();
 
     @BeforeEach
     void writeBackup() throws IOException {
+        file = RestoreFile.open(new FileSystemDisk(), directory.resolve("standby"));
         primary = begin(FIRST, MILLIS);
         try (RocksStateStore state = RocksStateStore.open(directory.resolve("primary"), STATE_BYTES)) {
             ReplicatedState.of(state).machine().apply(List.of(append(), append()));
@@ -122,7 +147,7 @@ final class PromoterTest {
         chunk.add(new ArchivedEntry(
                 entry.index(), entry.term(), entry.type().code(), timeMillis, entry.payloadCrc(), entry.payload()));
         try {
-            primary.commitChunks(List.of(primary.upload(chunk, 1)), MILLIS);
+            primary.commitChunks(List.of(primary.upload(chunk, 1)), timeMillis);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -131,14 +156,63 @@ final class PromoterTest {
 
     /** Starts the standby, and replays until it has to wait. */
     private Promoter standby(Optional<UUID> timeline) throws IOException {
-        return standby(timeline, new TreeMap<>());
+        return standby(timeline, 1, new FakePeers(List.of()));
     }
 
-    /** @param others the admin addresses of the other replicas, which have agreed on the membership */
-    private Promoter standby(Optional<UUID> timeline, SortedMap<Integer, HostPort> others) throws IOException {
+    /** Starts a standby whose other replicas report the given facts. */
+    private Promoter standbyWith(ReplicaFacts.Builder... others) throws IOException {
+        return standby(Optional.empty(), 1 + others.length, new FakePeers(List.of(others)));
+    }
+
+    private static ReplicaFacts.Builder healthy() {
+        return ReplicaFacts.newBuilder()
+                .setClockMillis(MILLIS)
+                .setCapacityBytes(1 << 30)
+                .setUnlocksUsers(true);
+    }
+
+    /** The replicas from ID 2 on, which have agreed on the membership. */
+    private final class FakePeers implements RestorePeers {
+        private final List<ReplicaFacts.Builder> facts;
+
+        FakePeers(List<ReplicaFacts.Builder> facts) {
+            this.facts = facts;
+        }
+
+        @Override
+        public void awaitConnections() {}
+
+        @Override
+        public List<Peer> ask(boolean pause) {
+            List<Peer> peers = new ArrayList<>();
+            for (int id = 2; id < 2 + facts.size(); id++) {
+                var response = SyncStandbyResponse.newBuilder()
+                        .setGroupName("g1")
+                        .setReplicaId(id)
+                        .setRecord(file.record())
+                        .setInfo(RestoreInfo.newBuilder().setChecksPromotion(true));
+                peers.add(new Peer(
+                        id, new HostPort("localhost", 1), Optional.of(response.build()), Optional.empty(), ""));
+            }
+            return peers;
+        }
+
+        @Override
+        public List<Inspection> inspect(List<Integer> ids, InspectStandbyRequest request) {
+            return ids.stream()
+                    .map(id -> new Inspection(id, Optional.of(facts.get(id - 2).build()), nanos(), ""))
+                    .toList();
+        }
+    }
+
+    private long nanos() {
+        return TimeUnit.MILLISECONDS.toNanos(nowMillis - MILLIS);
+    }
+
+    private Promoter standby(Optional<UUID> timeline, int replicaCount, RestorePeers peers) throws IOException {
         InetSocketAddress unusedAddress = InetSocketAddress.createUnresolved("localhost", 1);
         Map<ReplicaId, InetSocketAddress> replicas = new HashMap<>(Map.of(new ReplicaId(1), unusedAddress));
-        others.keySet().forEach(id -> replicas.put(new ReplicaId(id), unusedAddress));
+        IntStream.rangeClosed(2, replicaCount).forEach(id -> replicas.put(new ReplicaId(id), unusedAddress));
         RaftConfig raft = new RaftConfig(
                 "g1",
                 new ReplicaId(1),
@@ -151,27 +225,91 @@ final class PromoterTest {
         RestoreConfig config = new RestoreConfig("file:/backup", restoreTo, timeline);
         ArchiveOpener opener = () -> new Archive(store, ArchiveKeys.NONE, "g1");
         FileSystemDisk disk = new FileSystemDisk();
-        RestoreFile file = RestoreFile.open(disk, raft.dataFolder());
         RestoreAgreement agreement = new RestoreAgreement(raft, file, UUID::randomUUID);
         agreement.update(List.of());
-        BackupReplayer replayer = new BackupReplayer(
-                config, opener, file, new ReplayedStore.Location(disk, raft, STATE_BYTES), Runnable::run, () -> 0);
+        var dependencies = new RestoringReplica.Dependencies(
+                config,
+                opener,
+                Optional.of(() -> new Archive(backupStore, ArchiveKeys.NONE, "g1")),
+                Duration.ofSeconds(5),
+                raft,
+                disk,
+                new DiskReplayStorage(disk, raft, STATE_BYTES),
+                (logBytes, spareBytes) -> capacityBytes,
+                secret,
+                new TreeMap<>(),
+                peers,
+                Runnable::run,
+                () -> {},
+                () -> Instant.ofEpochMilli(nowMillis),
+                this::nanos,
+                new SplittableRandom(1));
+        BackupReplayer replayer = new BackupReplayer(dependencies, file);
         started = Optional.of(replayer);
+        replay();
+        return new Promoter(dependencies, file, agreement, replayer, new ReplicaInspector(dependencies, replayer));
+    }
+
+    private void replay() {
         Duration wait;
         do {
-            wait = replayer.step();
+            wait = replayer().step();
         } while (wait.isZero());
-        PeerProver prover = new PeerProver(SECRET, "g1/1", new SecureRandom(), Duration.ofSeconds(60));
-        return new Promoter(
-                config,
-                true,
-                opener,
-                file,
-                new RestorePeers(others, prover),
-                agreement,
-                replayer,
-                () -> Instant.ofEpochMilli(MILLIS),
-                new SplittableRandom(1));
+    }
+
+    private static PromoteStandbyRequest accepting(PromoteStandbyRequest request, PromotionLoss loss) {
+        return request.toBuilder().addAcceptedLosses(loss.label()).build();
+    }
+
+    /** Checks that the request is rejected, and changes neither the store nor the replica. */
+    private void assertRejected(Promoter promoter, PromoteStandbyRequest request, String... reasons) {
+        List<String> keys = List.copyOf(store.keys());
+        assertThatThrownBy(() -> promoter.promote(request, OPERATOR))
+                .isInstanceOf(PromotionRejectedException.class)
+                .hasMessageContainingAll(reasons);
+        assertThat(store.keys()).containsExactlyElementsOf(keys);
+        assertThat(file.record().hasPromotion()).isFalse();
+    }
+
+    /** Checks that a take-over succeeds only if it accepts the loss. */
+    private Promotion takeOverWith(Promoter promoter, PromotionLoss loss, String reason) throws Exception {
+        assertRejected(promoter, TAKE_OVER, reason, "--accept-loss " + loss.label());
+        Promotion promotion = promoter.promote(accepting(TAKE_OVER, loss), OPERATOR);
+        assertThat(promotion.getWarning()).contains(reason);
+        return promotion;
+    }
+
+    /** Backs up users that are newer than the log. */
+    private void commitUsers(int count) throws IOException {
+        SecureRandom random = new SecureRandom();
+        var settings = ClusterSettings.newBuilder()
+                .addAllLockedKeys(UserSecretCipher.fresh(random).wrappedWith(SECRET, random));
+        IntStream.range(0, count).forEach(i -> settings.addUsersBuilder().setName("user" + i));
+        var users = new ReplaceClusterSettings(
+                MILLIS,
+                0,
+                new SettingsVersion(FIRST, 1, "g1", 1),
+                settings.build().toByteString().asReadOnlyByteBuffer());
+        primary.commitUsers(primary.head().last().index() + 1, users.encode(), MILLIS);
+    }
+
+    private interface PrimaryAction {
+        void run() throws IOException;
+    }
+
+    /** Runs an action once, after the first checks of a take-over and before its seal. */
+    private void beforeTheSeal(PrimaryAction action) {
+        store.setFaults((operation, key) -> {
+            if (operation == InMemoryStore.Operation.CREATE && key.contains("/journal/")) {
+                store.setFaults(FaultPolicy.NONE);
+                try {
+                    action.run();
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            }
+            return Fault.NONE;
+        });
     }
 
     private BackupReplayer replayer() {
@@ -192,7 +330,9 @@ final class PromoterTest {
     @Test
     void replicaThatHasJustStartedCountsTowardTheMajority() throws Exception {
         HostPort address = new HostPort("127.0.0.1", FreePort.address().getPort());
-        Promoter promoter = standby(Optional.empty(), new TreeMap<>(Map.of(2, address)));
+        PeerProver prover = new PeerProver(SECRET, "g1/1", new SecureRandom(), Duration.ofSeconds(60));
+        var peers = new GrpcRestorePeers(new TreeMap<>(Map.of(2, address)), prover, this::nanos);
+        Promoter promoter = standby(Optional.empty(), 2, peers);
         NettyServerBuilder builder = PeerEndpoints.listener(address.resolve(), 1 << 20);
         new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).guard(builder);
         builder.addService(new StandbyGrpc.StandbyImplBase() {
@@ -207,11 +347,11 @@ final class PromoterTest {
             }
         });
         Server second = builder.build();
-        try (RestorePeers peers = promoter.peers()) {
+        try (peers) {
             assertThat(peers.ask(false).get(0).failure()).isEqualTo("does not respond");
             second.start();
 
-            assertThat(promoter.promote(false, OPERATOR).getEndIndex()).isEqualTo(2);
+            assertThat(promoter.promote(COPY, OPERATOR).getEndIndex()).isEqualTo(2);
         } finally {
             second.shutdownNow();
         }
@@ -235,7 +375,7 @@ final class PromoterTest {
         };
         store.setFaults(interleave);
 
-        Promotion promotion = promoter.promote(false, OPERATOR);
+        Promotion promotion = promoter.promote(COPY, OPERATOR);
 
         assertThat(primary.head().last().index()).isGreaterThan(promotion.getEndIndex());
         assertThat(replayedIndex()).isEqualTo(promotion.getEndIndex());
@@ -258,7 +398,7 @@ final class PromoterTest {
         Promoter promoter = standby(Optional.empty());
         store.setFaults((operation, key) -> key.contains("/users/") ? Fault.DROP_REQUEST : Fault.NONE);
 
-        assertThatThrownBy(() -> promoter.promote(true, OPERATOR)).hasMessageContaining("injected fault");
+        assertThatThrownBy(() -> promoter.promote(COPY, OPERATOR)).hasMessageContaining("injected fault");
         store.setFaults((operation, key) -> Fault.DROP_REQUEST);
         var unused = replayer().step();
 
@@ -270,19 +410,186 @@ final class PromoterTest {
         Promoter promoter = standby(Optional.empty());
         archive.seal(FIRST, RESET);
 
-        assertThatThrownBy(() -> promoter.promote(true, OPERATOR))
+        assertThatThrownBy(() -> promoter.promote(TAKE_OVER, OPERATOR))
                 .isInstanceOf(PromotionRejectedException.class)
                 .hasMessageContainingAll("cannot be fenced", "--copy");
     }
 
     @Test
-    void takeOverNamesADamagedUserTableInsteadOfFailingAfterTheSeal() throws Exception {
-        primary.commitUsers(2, ByteBuffer.allocate(1), MILLIS);
+    void missingUsersRejectATakeOverBeforeTheSeal() throws Exception {
+        commitUsers(1);
         String users = keyContaining("/users/");
         store.delete(users);
 
-        assertThat(standby(Optional.empty()).promote(true, OPERATOR).getWarning())
-                .contains(users);
+        takeOverWith(standby(Optional.empty()), PromotionLoss.NEWER_USERS, users);
+    }
+
+    @Test
+    void missingUsersAreNoLossIfTheReplayedLogContainsThem() throws Exception {
+        commitUsers(1);
+        append();
+        store.delete(keyContaining("/users/"));
+
+        assertThat(standby(Optional.empty()).promote(TAKE_OVER, OPERATOR).getWarning())
+                .isEmpty();
+    }
+
+    @Test
+    void anotherClusterSecretIsALoss() throws Exception {
+        commitUsers(1);
+        secret = ClusterSecret.of("another secret for this test".getBytes(StandardCharsets.UTF_8));
+
+        takeOverWith(standby(Optional.empty()), PromotionLoss.USER_SECRETS, "no user can log in");
+    }
+
+    @Test
+    void everyNewerChangeOfUsersIsAudited() throws Exception {
+        commitUsers(100);
+
+        List<String> changes = new ArrayList<>();
+        for (ByteString command :
+                standby(Optional.empty()).promote(COPY, OPERATOR).getCommandsList()) {
+            if (command.toStringUtf8().contains("keep newer users")) {
+                ChangeNote event = ChangeNote.parseFrom(
+                        RecordAuditEvent.decode(command.asReadOnlyByteBuffer()).content());
+                assertThat(event.getKind()).isEqualTo(NoteKind.NOTE_KIND_RIGHTS);
+                assertThat(event.getDetails()).hasSizeLessThanOrEqualTo(1000);
+                changes.addAll(List.of(event.getDetails().split(", ", -1)));
+            }
+        }
+
+        assertThat(changes)
+                .containsAll(IntStream.range(0, 100)
+                        .mapToObj(i -> "create user user" + i)
+                        .toList());
+    }
+
+    @Test
+    void everyReplicaNeedsSpaceAndTheStore() throws Exception {
+        ReplicaFacts.Builder third = healthy().setStoreProblem("read-only");
+        Promoter promoter = standbyWith(healthy(), third);
+        long logBytes = replayer().logSize().bytes();
+        capacityBytes = logBytes * 100 / 76;
+        assertRejected(promoter, TAKE_OVER, "replica 1 needs 1MiB more free disk space", "replica 3: read-only");
+
+        capacityBytes = logBytes * 100 / 74;
+        third.clearStoreProblem().setCapacityBytes(logBytes).setCapacityFixed(true);
+
+        assertRejected(promoter, accepting(COPY, PromotionLoss.NEWER_ENTRIES), "free-space");
+        takeOverWith(promoter, PromotionLoss.OLDEST_MESSAGES, "ones: replica 3 needs a raft.maxBytes");
+    }
+
+    @Test
+    void theMajorityOfTheClocksDatesTheEntriesAndTheSeal() throws Exception {
+        nowMillis += HOUR;
+
+        Promotion promotion = standbyWith(healthy(), healthy()).promote(TAKE_OVER, OPERATOR);
+
+        assertThat(promotion.getCommandsList())
+                .map(command -> Command.timestampMillisOf(command.asReadOnlyByteBuffer()))
+                .containsOnly(MILLIS);
+        assertThat(primary.refresh().seal().orElseThrow().timeMillis()).isEqualTo(MILLIS);
+    }
+
+    @Test
+    void clocksMustAgreeWithEachOtherAndWithTheBackup() throws Exception {
+        ReplicaFacts.Builder second = healthy().setClockMillis(MILLIS - HOUR);
+        Promoter promoter = standbyWith(second);
+        assertRejected(promoter, COPY, "no majority of the clocks");
+
+        nowMillis -= HOUR;
+
+        takeOverWith(promoter, PromotionLoss.RESTORE_TIMES, "the time of the last restored entry");
+    }
+
+    @Test
+    void restoreIntoAPeriodOfClampedTimestampsIsRejected() throws Exception {
+        appendAt(MILLIS + HOUR);
+        appendAt(MILLIS + 1_000);
+        restoreTo = Optional.of(Instant.ofEpochMilli(MILLIS + 2_000));
+
+        assertRejected(
+                standby(Optional.empty()),
+                COPY,
+                "wrong clock",
+                Instant.ofEpochMilli(MILLIS + HOUR).toString());
+    }
+
+    @Test
+    void clampedPeriodIsFoundLongAfterTheClockWentAhead() throws Exception {
+        // The clock is an hour ahead from minute 10 to minute 200.
+        for (long minute = 1; minute < 400; minute++) {
+            appendAt(MILLIS + minute * 60_000 + (minute >= 10 && minute < 200 ? HOUR : 0));
+        }
+        Timeline timeline = archive.timeline(FIRST).orElseThrow();
+
+        List<Integer> rejected = new ArrayList<>();
+        for (int minute : List.of(5, 9, 200, 230, 258, 259, 300)) {
+            long time = MILLIS + minute * 60_000L;
+            ClampedPeriod.containing(timeline, time, timeline.planAt(time).end(), 5_000)
+                    .ifPresent(period -> rejected.add(minute));
+        }
+
+        assertThat(rejected).containsExactly(200, 230, 258);
+    }
+
+    @Test
+    void takeOverIsRejectedIfAnotherClusterWritesToItsBackupUrl() throws Exception {
+        backupStore = new InMemoryStore();
+        new Archive(backupStore, ArchiveKeys.NONE, "g1")
+                .begin(SECOND, new TimelineOwner(SECOND, 0), new LogPosition(0, 0, MILLIS, 0), MILLIS);
+
+        assertRejected(standby(Optional.empty()), TAKE_OVER, "store-owner", SECOND.toString());
+    }
+
+    @Test
+    void failureAfterTheSealSaysThatThePrimaryIsFencedAndCanBeResumed() throws Exception {
+        Promoter promoter = standby(Optional.empty());
+        beforeTheSeal(() -> {
+            append();
+            capacityBytes = 1;
+        });
+
+        assertThatThrownBy(() -> promoter.promote(TAKE_OVER, OPERATOR))
+                .hasMessageContainingAll("free-space", "the primary is fenced");
+        store.setFaults((operation, key) -> Fault.DROP_REQUEST);
+        assertRejected(promoter, TAKE_OVER, "injected fault", "the primary is fenced");
+        store.setFaults(FaultPolicy.NONE);
+        capacityBytes = 1 << 30;
+
+        assertThat(promoter.promote(TAKE_OVER, OPERATOR).getEndIndex()).isEqualTo(3);
+    }
+
+    @Test
+    void copyAcceptsAnUnreachableStoreButNotEntriesThatAreKnownToBeMissing() throws Exception {
+        Promoter promoter = standby(Optional.empty());
+        store.setFaults((operation, key) -> Fault.DROP_REQUEST);
+        PromotionReport report = promoter.check(COPY);
+        assertThat(PromotionReports.failures(report)).isEmpty();
+        assertThat(PromotionReports.announcements(report).get(0)).contains("may lack newer entries");
+
+        append();
+        store.setFaults((operation, key) -> key.contains("/log/") ? Fault.DROP_REQUEST : Fault.NONE);
+
+        assertRejected(promoter, COPY, "--accept-loss newer-entries", "entry 3");
+    }
+
+    @Test
+    void standbyReportsThatItGetsNothingNew() throws Exception {
+        standby(Optional.empty());
+        nowMillis += HOUR;
+        replay();
+        assertThat(replayer().progress().problem()).contains("the backup has no entry after");
+
+        append();
+        replay();
+        assertThat(replayer().progress().problem())
+                .as("an upload, dated by another clock")
+                .isEmpty();
+
+        archive.seal(FIRST, RESET);
+        replay();
+        assertThat(replayer().progress().problem()).contains("is sealed");
     }
 
     @Test
@@ -291,8 +598,7 @@ final class PromoterTest {
         String record = keyContaining(SECOND + "/journal/");
         store.overwrite(record, new byte[1]);
 
-        assertThat(standby(Optional.of(FIRST)).promote(true, OPERATOR).getWarning())
-                .contains(record);
+        takeOverWith(standby(Optional.of(FIRST)), PromotionLoss.NEWER_ENTRIES, record);
     }
 
     @Test
@@ -301,30 +607,29 @@ final class PromoterTest {
         String record = keyContaining(SECOND + "/journal/");
         store.overwrite(record, new byte[1]);
 
-        assertThatThrownBy(() -> standby(Optional.empty()).promote(false, OPERATOR))
+        assertThatThrownBy(() -> standby(Optional.empty()).promote(COPY, OPERATOR))
                 .hasMessageContainingAll(record, "restore.timeline", "out of the store");
     }
 
     @Test
-    void takeOverWarnsIfTheStandbyFollowsAnOlderTimeline() throws Exception {
+    void takeOverIsALossIfTheStandbyFollowsAnOlderTimeline() throws Exception {
         Promoter promoter = standby(Optional.of(FIRST));
         archive.seal(FIRST, RESET);
         begin(SECOND, MILLIS + 1);
 
-        assertThat(promoter.promote(true, OPERATOR).getWarning()).contains(SECOND.toString());
+        takeOverWith(promoter, PromotionLoss.NEWER_ENTRIES, SECOND.toString());
     }
 
     @Test
-    void takeOverWarnsIfEntriesFollowAGapThatNoCheckpointHasClosed() throws Exception {
+    void takeOverIsALossIfEntriesFollowAGapThatNoCheckpointHasClosed() throws Exception {
         Promoter promoter = standby(Optional.empty());
         append();
         primary.commitGap(new LogPosition(10, 1, MILLIS, 0), MILLIS);
         append();
 
-        Promotion promotion = promoter.promote(true, OPERATOR);
+        Promotion promotion = takeOverWith(promoter, PromotionLoss.NEWER_ENTRIES, "entry 11");
 
         assertThat(promotion.getEndIndex()).isEqualTo(3);
-        assertThat(promotion.getWarning()).contains("entry 11");
     }
 
     @Test
@@ -351,7 +656,7 @@ final class PromoterTest {
         Promoter promoter = standby(Optional.empty());
         append();
 
-        Promotion promotion = promoter.promote(true, OPERATOR);
+        Promotion promotion = promoter.promote(TAKE_OVER, OPERATOR);
 
         assertThat(promotion.getEndIndex()).isEqualTo(3);
         assertThat(promotion.getWarning()).isEmpty();
@@ -362,7 +667,7 @@ final class PromoterTest {
         archive.seal(FIRST, RESET);
         begin(SECOND, MILLIS + 1);
 
-        assertThatThrownBy(() -> standby(Optional.empty()).promote(false, OPERATOR))
+        assertThatThrownBy(() -> standby(Optional.empty()).promote(COPY, OPERATOR))
                 .hasMessageContainingAll("no checkpoint", "restore.timeline", FIRST.toString());
     }
 }

@@ -307,17 +307,19 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
      * Restores a stopped cluster to an earlier time from its backup. The next {@link #start} runs the cluster with the
      * restored data.
      *
+     * @param acceptedLosses the names of the losses that do not reject the restore
      * @param progress receives a line for the user when the restore has advanced
      * @return the directory into which the next start moves the replicas' old data
      * @throws ServerStartException if the cluster is running, or the time cannot be restored
      */
-    public static Path restore(Path folder, DevPorts ports, Instant time, Consumer<String> progress) {
+    public static Path restore(
+            Path folder, DevPorts ports, Instant time, List<String> acceptedLosses, Consumer<String> progress) {
         if (!Files.isDirectory(folder.resolve("backup"))) {
             throw new ServerStartException(
                     ExitCode.START_FAILED,
                     folder + " has no backup: only times after the start of its backup can be restored");
         }
-        restoreOf(folder, ports).restoreTo(time, progress);
+        restoreOf(folder, ports).restoreTo(time, acceptedLosses, progress);
         return folder.resolve(DevRestore.REPLACED);
     }
 

@@ -3,9 +3,12 @@ package io.argosy.embedded;
 import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.ReplicaRestore;
 import io.argosy.broker.restore.PromotionRejectedException;
+import io.argosy.broker.restore.PromotionReports;
 import io.argosy.broker.restore.RestoreConfig;
 import io.argosy.broker.restore.RestoringReplica;
 import io.argosy.proto.v1.PassedOnBy;
+import io.argosy.proto.v1.PromoteStandbyRequest;
+import io.argosy.proto.v1.PromotionReport;
 import io.argosy.proto.v1.RestoreInfo;
 import io.argosy.proto.v1.RestoreState;
 import io.argosy.raft.storage.Disk;
@@ -54,14 +57,14 @@ final class DevRestore {
      * @param progress receives a line for the user when the replay has advanced
      * @throws ServerStartException if the time cannot be restored, or the cluster is running
      */
-    void restoreTo(Instant time, Consumer<String> progress) {
+    void restoreTo(Instant time, List<String> acceptedLosses, Consumer<String> progress) {
         try (ComponentLifecycle running = new ComponentLifecycle()) {
             for (BrokerConfig old : configs.apply(folder)) {
                 if (Files.isDirectory(old.dataFolder())) {
                     running.add("lock", new FileSystemDisk().lock(old.dataFolder()));
                 }
             }
-            replayAndPromote(time, progress);
+            replayAndPromote(time, acceptedLosses, progress);
             deleteRecursively(folder.resolve(REPLACED));
             Files.move(folder.resolve(RESTORING), folder.resolve(RESTORED));
         } catch (Disk.StoreLockedException e) {
@@ -71,8 +74,12 @@ final class DevRestore {
         }
     }
 
-    private void replayAndPromote(Instant time, Consumer<String> progress)
+    private void replayAndPromote(Instant time, List<String> acceptedLosses, Consumer<String> progress)
             throws IOException, PromotionRejectedException {
+        var request = PromoteStandbyRequest.newBuilder()
+                .setTakeOver(true)
+                .addAllAcceptedLosses(acceptedLosses)
+                .build();
         Optional<String> failure;
         try (ComponentLifecycle running = new ComponentLifecycle()) {
             List<RestoringReplica> replicas = new ArrayList<>();
@@ -89,8 +96,11 @@ final class DevRestore {
             }
             failure = awaitReplay(replicas, progress);
             if (failure.isEmpty()) {
+                failure = check(firstOfEachGroup, request, progress);
+            }
+            if (failure.isEmpty()) {
                 for (RestoringReplica replica : firstOfEachGroup) {
-                    var unused = replica.promote(true, PassedOnBy.getDefaultInstance());
+                    var unused = replica.promote(request, PassedOnBy.getDefaultInstance());
                 }
                 replicas.forEach(replica -> replica.done().join());
             }
@@ -99,6 +109,33 @@ final class DevRestore {
             deleteRecursively(folder.resolve(RESTORING));
             throw new ServerStartException(ExitCode.START_FAILED, failure.get() + " The cluster is unchanged.");
         }
+    }
+
+    /**
+     * Checks all broker groups before any is promoted, and returns the failed checks, if any.
+     *
+     * @throws ServerStartException if a check fails after an earlier attempt has sealed a backup. The new replicas must
+     *     then be kept, because only they can continue that backup.
+     */
+    private static Optional<String> check(
+            List<RestoringReplica> groups, PromoteStandbyRequest request, Consumer<String> progress)
+            throws IOException, PromotionRejectedException {
+        List<PromotionReport> reports = new ArrayList<>();
+        boolean sealed = false;
+        for (RestoringReplica group : groups) {
+            PromotionReport report = group.check(request);
+            reports.add(report);
+            sealed |= report.getFenced() || group.info().hasPromotion();
+        }
+        Optional<String> failure = reports.stream()
+                .flatMap(report -> PromotionReports.failures(report).stream())
+                .findFirst();
+        if (failure.isEmpty()) {
+            reports.forEach(report -> PromotionReports.announcements(report).forEach(progress));
+        } else if (sealed) {
+            throw new ServerStartException(ExitCode.START_FAILED, failure.get() + "; " + PromotionReports.FENCED);
+        }
+        return failure.map(reason -> reason + ".");
     }
 
     /**

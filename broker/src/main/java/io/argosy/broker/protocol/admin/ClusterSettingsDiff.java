@@ -24,7 +24,7 @@ import java.util.Set;
  * Describes a change of users and permissions as text for the audit log. It mentions changed secrets without showing
  * them.
  */
-final class ClusterSettingsDiff {
+public final class ClusterSettingsDiff {
 
     private final List<String> changes = new ArrayList<>();
 
@@ -36,6 +36,24 @@ final class ClusterSettingsDiff {
      * @param before this replica's copy of the settings. It may be outdated, but then the change is rejected anyway
      */
     static String text(Optional<ReplaceClusterSettings> before, SettingsTable after) {
+        return String.join(", ", changes(before, after));
+    }
+
+    /** Returns the same text in parts that each fit into one audit event. */
+    public static List<String> parts(Optional<ReplaceClusterSettings> before, SettingsTable after) {
+        List<String> parts = new ArrayList<>();
+        for (String change : changes(before, after)) {
+            int last = parts.size() - 1;
+            if (last >= 0 && parts.get(last).length() + 2 + change.length() <= AuditEventFormatter.CHARS_MAX) {
+                parts.set(last, parts.get(last) + ", " + change);
+            } else {
+                parts.add(change);
+            }
+        }
+        return parts;
+    }
+
+    private static List<String> changes(Optional<ReplaceClusterSettings> before, SettingsTable after) {
         try {
             ClusterSettings from = before.isPresent()
                     ? ClusterSettings.parseFrom(before.get().content())
@@ -46,9 +64,9 @@ final class ClusterSettingsDiff {
             if (before.isPresent() && !before.get().version().home().equals(home)) {
                 difference.changes.add("home " + home);
             }
-            return String.join(", ", difference.changes);
+            return difference.changes;
         } catch (InvalidProtocolBufferException e) {
-            return "not readable";
+            return List.of("not readable");
         }
     }
 

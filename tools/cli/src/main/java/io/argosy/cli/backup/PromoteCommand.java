@@ -15,17 +15,21 @@ import io.argosy.admin.format.ColumnLayout;
 import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.admin.format.OutputFields;
 import io.argosy.cli.backup.RestoringGroup.Replica;
+import io.argosy.cli.basics.AcceptLossOption;
 import io.argosy.cli.basics.ConfirmationOption;
 import io.argosy.cli.connection.ClusterClientCommand;
 import io.argosy.proto.v1.PromoteStandbyRequest;
 import io.argosy.proto.v1.Promotion;
+import io.argosy.proto.v1.PromotionReport;
 import io.argosy.proto.v1.RestoreInfo;
-import io.argosy.proto.v1.StandbyGrpc;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -40,9 +44,12 @@ import picocli.CommandLine.Option;
         description = {
             "Ends the replay of restored or standby broker groups, so that they serve clients.",
             "The command waits for a replay that is still running, and needs a majority of the replicas of each broker"
-                    + " group. If it is interrupted, run it again."
+                    + " group. If it is interrupted, run it again.",
+            "It first checks all broker groups: the replay, the hand-over mark, the store's owner, the cluster secret, the"
+                    + " users, the free space and the clocks. If a check fails, nothing is changed."
         },
         footer = {
+            "argosy backup promote --admin standby1:10913 --take-over --dry-run",
             "argosy backup promote --admin standby1:10913 --take-over --yes",
             "argosy backup promote --admin drill-g1:10913,drill-g2:10913 --copy --yes"
         })
@@ -85,6 +92,19 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
                     + " its own name servers")
     private boolean copy;
 
+    @Option(
+            names = "--expect-mark",
+            paramLabel = "MARK",
+            description = "Promote only if the replay has reached this mark, which 'argosy backup hand-over' prints."
+                    + " Repeat the option for each broker group")
+    private List<String> marks = new ArrayList<>();
+
+    @Option(names = "--dry-run", description = "Show the result of each check, and change nothing")
+    private boolean dryRun;
+
+    @Mixin
+    private final AcceptLossOption losses = new AcceptLossOption();
+
     @Mixin
     private final ConfirmationOption confirmation = new ConfirmationOption();
 
@@ -93,35 +113,88 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
         CommandFailure.usageIf(
                 takeOver == copy,
                 "specify either --take-over, which replaces the original broker groups, or --copy, which leaves them alone");
+        var request = PromoteStandbyRequest.newBuilder().setTakeOver(takeOver).addAllAcceptedLosses(losses.names());
         common.timeoutUnlessGiven(STEP_TIMEOUT);
         try (AdminClient admin = common.admin();
                 AdminClient probe = common.admin(RestoringGroup.REPLICA_TIMEOUT)) {
             var unused = admin.secret();
             List<RestoringGroup> groups = admin.withRetries(() -> RestoringGroup.find(probe, addresses));
-            confirmation.require("the replicas at " + String.join(", ", addresses), () -> consequence(groups));
-            // Wait until every broker group has replayed its backup, before letting any of them serve clients.
-            List<Replica> ready = groups.stream()
-                    .map(group -> awaitReplay(admin, probe, group))
+            Map<String, String> markOfGroup = marksOf(groups);
+            if (!dryRun) {
+                confirmation.require("the replicas at " + String.join(", ", addresses), () -> consequence(groups));
+            }
+            // Every broker group must have replayed its backup and passed the checks before any of them is promoted.
+            List<GroupPromotion> promotions = groups.stream()
+                    .map(group -> new GroupPromotion(
+                            admin,
+                            group.name(),
+                            awaitReplay(admin, probe, group).address(),
+                            request.setExpectedMark(markOfGroup.getOrDefault(group.name(), ""))
+                                    .build()))
                     .toList();
-            ready.forEach(replica -> promote(admin, replica.address()));
-            List<Promoted> promoted = groups.stream()
-                    .map(group -> new Promoted(group.name(), awaitLeader(probe, group)))
-                    .toList();
-            promoted.forEach(this::requireRequestedMode);
-            common.output().list("Promotion", promoted, FIELDS);
-            promoted.stream()
-                    .filter(each -> !each.promotion.getWarning().isEmpty())
-                    .forEach(each -> common.note("warning: broker group " + each.group + " may lack newer entries and"
-                            + " changes of users: " + ControlCharEscaper.shown(each.promotion.getWarning())));
-            if (takeOver) {
-                common.note(
-                        "stop the original brokers if they still run: they serve clients until they have read"
-                                + " the take-over from the store, and indefinitely if they cannot reach the store or their backup is diverged");
+            SortedMap<String, PromotionReport> reports = new TreeMap<>();
+            promotions.forEach(each -> reports.put(each.group(), each.check(dryRun, common::note)));
+            PromotionChecklist checklist = new PromotionChecklist(reports);
+            if (dryRun) {
+                checklist.print(common.output());
+            }
+            CommandFailure.rejectIf(checklist.rejection());
+            if (!dryRun) {
+                checklist.announce(common::note);
+                promote(probe, groups, promotions);
             }
         }
     }
 
-    private static String mode(boolean takeOver) {
+    /** Returns the mark of each broker group. Either every broker group has a mark, or none has. */
+    private Map<String, String> marksOf(List<RestoringGroup> groups) {
+        Map<String, String> byGroup = new TreeMap<>();
+        marks.forEach(mark -> byGroup.put(mark.substring(0, Math.max(0, mark.indexOf(':'))), mark));
+        List<String> names = groups.stream().map(RestoringGroup::name).toList();
+        CommandFailure.usageIf(
+                !marks.isEmpty()
+                        && (marks.size() != names.size() || !byGroup.keySet().containsAll(names)),
+                "each broker group needs one address in --admin and one --expect-mark, but the addresses belong to "
+                        + names + " and the marks are " + marks);
+        return byGroup;
+    }
+
+    private void promote(AdminClient probe, List<RestoringGroup> groups, List<GroupPromotion> promotions) {
+        for (GroupPromotion each : promotions) {
+            try {
+                each.promote();
+            } catch (CommandFailure e) {
+                promotions
+                        .subList(0, promotions.indexOf(each))
+                        .forEach(earlier -> common.note("broker group " + earlier.group() + " is already promoted"
+                                + (takeOver ? ", and its primary is fenced" : "")));
+                if (takeOver && !e.isRejected()) {
+                    common.note(
+                            "the primary of broker group " + each.group() + " may be fenced: run the command again");
+                }
+                throw e;
+            }
+        }
+        List<Promoted> promoted = new ArrayList<>();
+        for (int i = 0; i < groups.size(); i++) {
+            Promoted each = new Promoted(groups.get(i).name(), awaitLeader(probe, groups.get(i)));
+            requireRequestedMode(each);
+            promotions.get(i).requireSame(each.promotion);
+            promoted.add(each);
+        }
+        common.output().list("Promotion", promoted, FIELDS);
+        promoted.stream()
+                .filter(each -> !each.promotion.getWarning().isEmpty())
+                .forEach(each -> common.note("warning: broker group " + each.group + " was promoted with a loss: "
+                        + ControlCharEscaper.shown(each.promotion.getWarning())));
+        if (takeOver) {
+            common.note(
+                    "stop the original brokers if they still run: they serve clients until they have read"
+                            + " the take-over from the store, and indefinitely if they cannot reach the store or their backup is diverged");
+        }
+    }
+
+    static String mode(boolean takeOver) {
         return takeOver ? "take-over" : "copy";
     }
 
@@ -145,7 +218,7 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
         RestoringGroup group = first;
         while (true) {
             Optional<Replica> ready = group.firstIn(
-                    RESTORE_STATE_PROMOTED, RESTORE_STATE_PROMOTING, RESTORE_STATE_READY, RESTORE_STATE_FOLLOWING);
+                    RESTORE_STATE_PROMOTED, RESTORE_STATE_PROMOTING, RESTORE_STATE_FOLLOWING, RESTORE_STATE_READY);
             Optional<Replica> replaying = group.firstIn(RESTORE_STATE_REPLAYING);
             if (ready.isPresent()) {
                 return ready.get();
@@ -180,31 +253,6 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
                     "the restore of broker group " + group.name() + " has not begun: " + any.problem());
         }
         return group;
-    }
-
-    /**
-     * Asks one replica to stop replaying the backup and start serving clients (promotion). A promoted replica no longer
-     * handles this request, so each attempt first checks whether the replica is already promoted.
-     */
-    private void promote(AdminClient admin, String address) {
-        var request = PromoteStandbyRequest.newBuilder().setTakeOver(takeOver).build();
-        Promotion promotion = admin.withRetries(
-                () -> {
-                    RestoreInfo restore = admin.describeAt(address).getRestore();
-                    return restore.hasPromotion()
-                            ? restore.getPromotion()
-                            : admin.askAt(
-                                            address,
-                                            stub -> StandbyGrpc.newBlockingStub(stub.getChannel())
-                                                    .withDeadline(stub.getCallOptions()
-                                                            .getDeadline())
-                                                    .promote(request))
-                                    .getPromotion();
-                },
-                failure -> failure.isRetryable() || failure.isUnsupported());
-        CommandFailure.rejectIf(
-                promotion.getTakeOver() != takeOver,
-                "the broker group at " + address + " was already promoted with --" + mode(promotion.getTakeOver()));
     }
 
     private void requireRequestedMode(Promoted each) {

@@ -42,6 +42,9 @@ record RestoringGroup(String name, List<Replica> replicas) {
         }
 
         String state() {
+            if (is(RestoreState.RESTORE_STATE_READY) && restore().orElseThrow().getTargetMillis() == 0) {
+                return "stalled";
+            }
             return restore()
                     .map(restore -> restore.getState().name().substring("RESTORE_STATE_".length()))
                     .map(name -> name.toLowerCase(Locale.ROOT))
@@ -171,13 +174,22 @@ record RestoringGroup(String name, List<Replica> replicas) {
                 .filter(millis -> millis > 0)
                 .findFirst()
                 .map(millis -> "at " + Instant.ofEpochMilli(millis))
-                .orElse("at the end of the backup");
+                .orElse("at the end of the backup"
+                        + replicas.stream()
+                                .flatMap(replica -> replica.replayedTo().stream())
+                                .max(Comparator.naturalOrder())
+                                .map(time -> ", so far " + time)
+                                .orElse(""));
     }
 
-    /** Returns a replica that is in one of the given restore states, preferring the states that are listed first. */
+    /** Returns a replica that is in one of the given restore states, preferring the states that are listed first, and
+     * then a replica whose version checks a promotion. */
     Optional<Replica> firstIn(RestoreState... states) {
         return List.of(states).stream()
-                .flatMap(state -> replicas.stream().filter(replica -> replica.is(state)))
+                .flatMap(state -> replicas.stream()
+                        .filter(replica -> replica.is(state))
+                        .sorted(Comparator.comparing(
+                                replica -> !replica.restore().orElseThrow().getChecksPromotion())))
                 .findFirst();
     }
 }

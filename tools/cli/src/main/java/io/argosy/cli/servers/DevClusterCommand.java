@@ -5,6 +5,7 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.FileErrorText;
 import io.argosy.admin.format.TimeArgumentParser;
 import io.argosy.broker.restore.RestoreTimeParser;
+import io.argosy.cli.basics.AcceptLossOption;
 import io.argosy.cli.connection.CliEnvironment;
 import io.argosy.cli.connection.RootCommandOptions;
 import io.argosy.cli.profiles.LocalClusterProfile;
@@ -35,6 +36,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -109,6 +111,9 @@ public final class DevClusterCommand implements Runnable {
                     + " Examples: " + RESTORE_EXAMPLES)
     private @Nullable String restoreTo;
 
+    @Mixin
+    private final AcceptLossOption losses = new AcceptLossOption();
+
     @Option(
             names = "--backup-limit",
             paramLabel = "SIZE",
@@ -125,6 +130,8 @@ public final class DevClusterCommand implements Runnable {
                 groups < 1 || groups > DevCluster.GROUPS_MAX, "--groups must be from 1 to " + DevCluster.GROUPS_MAX);
         groups = Math.max(groups, DevCluster.groupsIn(where));
         Optional<Instant> restoreTime = Optional.ofNullable(restoreTo).map(DevClusterCommand::restoreTime);
+        CommandFailure.usageIf(
+                restoreTime.isEmpty() && !losses.names().isEmpty(), "--accept-loss requires --restore-to");
         long backupLimitBytes = backupLimitBytes();
         DevPorts ports;
         DevCluster cluster;
@@ -193,7 +200,8 @@ public final class DevClusterCommand implements Runnable {
 
     private void restore(Path where, DevPorts ports, Instant time) {
         say("restoring " + where + " to " + time.truncatedTo(ChronoUnit.SECONDS) + " ...");
-        Path replaced = DevCluster.restore(where, ports.withGroups(DevCluster.groupsIn(where)), time, this::say);
+        Path replaced = DevCluster.restore(
+                where, ports.withGroups(DevCluster.groupsIn(where)), time, losses.names(), this::say);
         say("restored; the previous data is kept in " + replaced);
     }
 

@@ -109,7 +109,7 @@ class DevRestoreTest {
 
     private void restore(Instant time) {
         try (PortBlockReservation ports = PortBlockReservation.take(1)) {
-            DevCluster.restore(folder, ports.ports(), time, line -> {});
+            DevCluster.restore(folder, ports.ports(), time, List.of(), line -> {});
         }
     }
 

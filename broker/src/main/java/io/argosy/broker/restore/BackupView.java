@@ -1,0 +1,94 @@
+package io.argosy.broker.restore;
+
+import io.argosy.archive.Archive;
+import io.argosy.archive.ArchiveException;
+import io.argosy.archive.JournalHead;
+import io.argosy.archive.Timeline;
+import io.argosy.broker.state.command.ReplaceClusterSettings;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * The timelines of a backup, as read for one run of the promotion checks.
+ *
+ * @param restored the timeline that the replica has replayed
+ * @param current the timeline that the original broker group writes or last wrote, which a take-over seals
+ * @param highestTerm the highest Raft term in any readable timeline
+ * @param uncertain why another timeline could be the current one; empty if none can
+ */
+record BackupView(Timeline restored, Timeline current, long highestTerm, Optional<String> uncertain) {
+
+    /** Reads the backup for the restored broker group {@code self}. */
+    static BackupView read(Archive archive, UUID restoredId, UUID self) throws IOException {
+        Timeline restored = archive.timeline(restoredId)
+                .orElseThrow(() -> new IOException("restore.from does not contain timeline " + restoredId));
+        JournalHead head = restored.head();
+        long highestTerm = head.last().term();
+        try {
+            for (Timeline each : archive.timelines()) {
+                highestTerm = Math.max(highestTerm, each.head().last().term());
+            }
+            Timeline current = head.seal().isEmpty()
+                    ? restored
+                    : currentTimeline(archive, self).orElse(restored);
+            return new BackupView(restored, current, highestTerm, Optional.empty());
+        } catch (ArchiveException e) {
+            return new BackupView(restored, restored, highestTerm, Optional.of(BackupReplayer.reason(e)));
+        }
+    }
+
+    /**
+     * Returns the open timeline, or else the one that the broker group {@code self} has sealed, or else the newest. The
+     * second case keeps a take-over on its timeline even if a wrong clock makes another one look newer.
+     */
+    static Optional<Timeline> currentTimeline(Archive archive, UUID self) throws IOException {
+        Optional<Timeline> newest = archive.currentTimeline();
+        if (newest.isEmpty()
+                || newest.get().head().seal().isEmpty()
+                || isSealedBy(newest.get().head(), self)) {
+            return newest;
+        }
+        return archive.timelines().stream()
+                .filter(timeline -> isSealedBy(timeline.head(), self))
+                .findFirst()
+                .or(() -> newest);
+    }
+
+    static boolean isSealedBy(JournalHead head, UUID groupUuid) {
+        return head.seal()
+                .filter(seal -> seal.successorGroupUuid().equals(groupUuid))
+                .isPresent();
+    }
+
+    boolean restoresCurrent() {
+        return restored.id().equals(current.id());
+    }
+
+    /**
+     * Returns the newest users and permissions in the backup; empty if the entries up to the index contain them.
+     *
+     * @param self the restored broker group
+     */
+    Optional<ReplaceClusterSettings> usersAfter(long index, UUID self) throws IOException {
+        JournalHead head = restored.head();
+        if (uncertain.isPresent() && head.seal().isPresent() && !isSealedBy(head, self)) {
+            throw new ArchiveException(uncertain.get());
+        }
+        // The users that a timeline inherits enter its log with the second entry after the fork.
+        long containedFrom = Math.max(
+                head.usersIndex().orElse(0),
+                head.parent().map(fork -> fork.index() + 2).orElse(0L));
+        Timeline source = current.head().usersIndex().isPresent() ? current : restored;
+        try {
+            return source.newestUsers().map(ReplaceClusterSettings::decode);
+        } catch (ArchiveException e) {
+            if (restoresCurrent()
+                    && containedFrom <= index
+                    && source.head().usersIndex().equals(head.usersIndex())) {
+                return Optional.empty();
+            }
+            throw e;
+        }
+    }
+}

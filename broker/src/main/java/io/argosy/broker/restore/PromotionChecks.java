@@ -1,0 +1,480 @@
+package io.argosy.broker.restore;
+
+import io.argosy.archive.Archive;
+import io.argosy.archive.ArchiveException;
+import io.argosy.archive.ClampedPeriod;
+import io.argosy.archive.JournalHead;
+import io.argosy.archive.LogPosition;
+import io.argosy.archive.Seal;
+import io.argosy.archive.Timeline;
+import io.argosy.broker.leader.retention.LogCapacity;
+import io.argosy.broker.leader.retention.RetentionConfig;
+import io.argosy.broker.restore.BackupReplayer.Replayed;
+import io.argosy.broker.restore.RestorePeers.Inspection;
+import io.argosy.broker.restore.RestorePeers.Peer;
+import io.argosy.broker.state.command.ReplaceClusterSettings;
+import io.argosy.proto.v1.CheckResult;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.InspectStandbyRequest;
+import io.argosy.proto.v1.PromoteStandbyRequest;
+import io.argosy.proto.v1.PromotionCheck;
+import io.argosy.proto.v1.PromotionReport;
+import io.argosy.proto.v1.ReplicaFacts;
+import io.argosy.proto.v1.RestoreInfo;
+import io.argosy.proto.v1.RestoreState;
+import io.argosy.proto.v1.SyncStandbyResponse;
+import io.argosy.raft.MajorityWallClock;
+import io.argosy.raft.Membership;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/**
+ * One run of all checks that precede a promotion. The checks change nothing, except that a take-over writes and deletes
+ * test objects in the store. Every responding replica is checked, because any of them can become the leader.
+ */
+final class PromotionChecks {
+
+    static final String REPLAY = "replay";
+
+    /**
+     * The report, and the checked values from which the promotion is built.
+     *
+     * @param backup empty if the backup is unreadable
+     * @param newerUsers the users and permissions that replace the replayed ones
+     * @param nowMillis the time on which the replicas agree
+     */
+    record Result(
+            PromotionReport report,
+            Replayed replayed,
+            LogPosition end,
+            Optional<BackupView> backup,
+            Optional<ReplaceClusterSettings> newerUsers,
+            long nowMillis) {}
+
+    private final RestoringReplica.Dependencies dependencies;
+    private final RestoreConfig config;
+    private final ReplicaInspector inspector;
+    private final PromoteStandbyRequest request;
+    private final Membership membership;
+    private final Replayed replayed;
+    private final List<SyncStandbyResponse> members;
+
+    private final SortedMap<Integer, ReplicaFacts> replicas = new TreeMap<>();
+
+    /** The wall clock of each replica, minus the local monotonic clock. */
+    private final SortedMap<Integer, Long> clockOffsets = new TreeMap<>();
+
+    private final List<String> failedInspections = new ArrayList<>();
+    private Optional<BackupView> backup = Optional.empty();
+    private Optional<IOException> backupFailure = Optional.empty();
+    private Optional<ReplaceClusterSettings> newerUsers = Optional.empty();
+    private LogPosition end;
+
+    /** @param members the responses of the other replicas that take part in this restore */
+    PromotionChecks(
+            ReplicaInspector inspector,
+            PromoteStandbyRequest request,
+            Membership membership,
+            Replayed replayed,
+            List<SyncStandbyResponse> members) {
+        this.dependencies = inspector.dependencies();
+        this.config = dependencies.config();
+        this.inspector = inspector;
+        this.request = request;
+        this.membership = membership;
+        this.replayed = replayed;
+        this.members = members;
+        this.end = replayed.progress().position().orElseThrow();
+    }
+
+    /** Runs the checks, given the responses of all other replicas. */
+    Result run(List<Peer> peers) throws IOException {
+        extendToLongestReplica();
+        try {
+            backup = Optional.of(BackupView.read(
+                    dependencies.archive().open(), UUID.fromString(replayed.timeline()), membership.groupUuid()));
+        } catch (IOException e) {
+            backupFailure = Optional.of(e);
+        }
+        PromotionCheck.Builder users = users();
+        Optional<ReplaceClusterSettings> effective = newerUsers.or(replayed::users);
+        ClusterSettings settings = effective.isPresent()
+                ? ClusterSettings.parseFrom(effective.get().content().duplicate())
+                : ClusterSettings.getDefaultInstance();
+        var inspection = InspectStandbyRequest.newBuilder().addAllLockedKeys(settings.getLockedKeysList());
+        PromotionCheck.Builder owner = storeOwner(inspection.build());
+        if (replicas.isEmpty()) {
+            inspectAll(inspection.build());
+        }
+        PromotionReport.Builder report = PromotionReport.newBuilder()
+                .addChecks(replicas(peers).setName("replicas"))
+                .addChecks(replay().setName(REPLAY))
+                .addChecks(mark().setName("hand-over-mark"))
+                .addChecks(owner.setName("store-owner"))
+                .addChecks(secret(settings).setName("cluster-secret"))
+                .addChecks(users.setName("users"))
+                .addChecks(space().setName("free-space"))
+                .addChecks(clocks().setName("clocks"))
+                .setTimeline(replayed.timeline())
+                .setEndIndex(end.index())
+                .setEndMillis(end.timeMillis())
+                .setFenced(isFenced());
+        config.to().ifPresent(time -> report.addChecks(restoreTime(time).setName("restore-time")));
+        return new Result(report.build(), replayed, end, backup, newerUsers, nowMillis());
+    }
+
+    private boolean hasReplayFailed() {
+        return replayed.progress().state() == RestoreState.RESTORE_STATE_FAILED;
+    }
+
+    private boolean isFenced() {
+        return backup.filter(view -> BackupView.isSealedBy(view.current().head(), membership.groupUuid()))
+                .isPresent();
+    }
+
+    /** If this replica cannot read the rest of the backup, another one may have replayed more. */
+    private void extendToLongestReplica() {
+        for (SyncStandbyResponse other : members) {
+            RestoreInfo info = other.getInfo();
+            if (hasReplayFailed()
+                    && other.getRecord().getTimeline().equals(replayed.timeline())
+                    && info.getReplayedIndex() > end.index()) {
+                end = new LogPosition(info.getReplayedIndex(), other.getReplayedTerm(), info.getReplayedMillis(), 0);
+            }
+        }
+    }
+
+    private void inspectAll(InspectStandbyRequest inspection) {
+        List<Integer> ids = members.stream()
+                .filter(member -> member.getInfo().getChecksPromotion())
+                .map(SyncStandbyResponse::getReplicaId)
+                .toList();
+        List<Inspection> all = new ArrayList<>(dependencies.peers().inspect(ids, inspection));
+        all.add(new Inspection(
+                dependencies.raft().self().value(),
+                Optional.of(inspector.inspect(inspection)),
+                dependencies.nanoClock().getAsLong(),
+                ""));
+        for (Inspection each : all) {
+            if (each.facts().isPresent()) {
+                replicas.put(each.id(), each.facts().get());
+                clockOffsets.put(
+                        each.id(),
+                        each.facts().get().getClockMillis() - TimeUnit.NANOSECONDS.toMillis(each.receivedNanos()));
+            } else {
+                failedInspections.add("replica " + each.id() + " could not be checked (" + each.failure() + ")");
+            }
+        }
+    }
+
+    private PromotionCheck.Builder replicas(List<Peer> peers) {
+        String unchecked = peers.stream()
+                .filter(peer -> !replicas.containsKey(peer.id()))
+                .map(peer -> peer.name() + " " + whyUnchecked(peer))
+                .collect(Collectors.joining("; "));
+        String ofAll = " of " + membership.voters().size() + " replicas";
+        if (members.size() + 1 < membership.majority()) {
+            return failed("a promotion needs " + membership.majority() + ofAll + ": " + unchecked);
+        }
+        if (!failedInspections.isEmpty()) {
+            return failed(String.join("; ", failedInspections) + ": run the command again, or stop that replica");
+        }
+        long targetMillis = config.to().map(Instant::toEpochMilli).orElse(0L);
+        for (SyncStandbyResponse member : members) {
+            if (member.getInfo().getTargetMillis() != targetMillis) {
+                return failed("replica " + member.getReplicaId()
+                        + " has another time in restore.to: use the same value and time zone on all replicas");
+            }
+        }
+        return passed("checked " + replicas.size() + ofAll + (unchecked.isEmpty() ? "" : ": " + unchecked));
+    }
+
+    private String whyUnchecked(Peer peer) {
+        if (peer.restoring().filter(members::contains).isPresent()) {
+            return "runs an older version";
+        }
+        return peer.failure().isEmpty() ? "is not part of this restore" : peer.failure();
+    }
+
+    /**
+     * Returns whether this is a copy of a standby that cannot reach its store. An outage of the store must not prevent a
+     * failover, so {@code --copy} accepts the loss of uploads that the standby has never seen.
+     */
+    private boolean isCopyWithoutStore() {
+        return !request.getTakeOver()
+                && config.to().isEmpty()
+                && backupFailure
+                        .filter(failure -> !(failure instanceof ArchiveException))
+                        .isPresent();
+    }
+
+    private String whyUnreadable() {
+        return "the backup is unreadable: " + BackupReplayer.reason(backupFailure.orElseThrow());
+    }
+
+    private PromotionCheck.Builder replay() {
+        String reached = end.time() + " (entry " + end.index() + ")";
+        if (config.to().isPresent()) {
+            return passed("restored to " + reached + "; everything later is discarded");
+        }
+        if (backup.isEmpty()) {
+            var check = loss(
+                    PromotionLoss.NEWER_ENTRIES,
+                    "the broker group may lack newer entries than " + reached + ", because " + whyUnreadable());
+            return isCopyWithoutStore() && replayed.knownEndIndex() <= end.index()
+                    ? check.setResult(CheckResult.CHECK_RESULT_ACCEPTED)
+                    : check;
+        }
+        // A copy of a chosen timeline replaces nothing, so newer timelines do not matter.
+        boolean chosen = config.timeline().isPresent() && !request.getTakeOver();
+        BackupView view = backup.get();
+        JournalHead head = (chosen ? view.restored() : view.current()).head();
+        // Before the seal, the primary may have uploaded more since the replay caught up.
+        boolean follows = !isFenced()
+                && !hasReplayFailed()
+                && BackupReplayer.holds(head, end.index(), head.last().index());
+        if ((chosen || view.restoresCurrent()) && (end.index() >= head.last().index() || follows)) {
+            return !chosen && view.uncertain().isPresent()
+                    ? loss(
+                            PromotionLoss.NEWER_ENTRIES,
+                            "another timeline may have entries after " + reached + ": "
+                                    + view.uncertain().get())
+                    : passed("the backup reaches " + reached
+                            + (request.getExpectedMark().isEmpty()
+                                    ? "; anything that the original has not uploaded is lost"
+                                    : ""));
+        }
+        String problem = replayed.progress().problem();
+        return loss(
+                PromotionLoss.NEWER_ENTRIES,
+                "the replay ends at " + reached + ", but the backup ends at "
+                        + head.last().time() + " (entry "
+                        + head.last().index() + " of timeline " + head.timeline() + ")"
+                        + (problem.isEmpty() ? "" : ": " + problem));
+    }
+
+    private PromotionCheck.Builder mark() {
+        return request.getExpectedMark().isEmpty()
+                ? passed("no mark is expected")
+                : failed("the backup does not have the mark " + request.getExpectedMark());
+    }
+
+    /** For a take-over, also inspects the replicas, because they must look for a test object while it exists. */
+    private PromotionCheck.Builder storeOwner(InspectStandbyRequest inspection) {
+        if (!request.getTakeOver()) {
+            return passed("a copy neither fences the original nor writes to the store");
+        }
+        if (dependencies.backupArchive().isEmpty()) {
+            return failed(ReplicaInspector.NO_BACKUP_URL);
+        }
+        String copy = ". --copy promotes what was replayed, without fencing the original group";
+        if (backup.isEmpty()) {
+            return failed(whyUnreadable() + copy);
+        }
+        JournalHead current = backup.get().current().head();
+        if (current.seal().isPresent() && !isFenced()) {
+            return failed(whySealed(current));
+        }
+        try {
+            Archive target = dependencies.backupArchive().get().open();
+            UUID probe = dependencies.newUuid();
+            target.writeProbe(probe);
+            try {
+                inspectAll(inspection.toBuilder().setProbe(probe.toString()).build());
+                return targetOwner(
+                        target, current, dependencies.archive().open().hasProbe(probe));
+            } finally {
+                target.deleteProbe(probe);
+            }
+        } catch (IOException e) {
+            return failed("backup.url is unusable: " + BackupReplayer.reason(e) + copy);
+        }
+    }
+
+    private static String whySealed(JournalHead head) {
+        Seal seal = head.seal().orElseThrow();
+        return (seal.reason() == Seal.Reason.TAKE_OVER
+                        ? "another broker group (" + seal.successorGroupUuid() + ") took over this backup at "
+                                + Instant.ofEpochMilli(seal.timeMillis())
+                        : "the original group cannot be fenced, because it has ended timeline " + head.timeline()
+                                + " and not yet begun the next one. Run the command again")
+                + ". If that group no longer exists, promote with --copy and run 'argosy backup enable'";
+    }
+
+    /** Checks that nobody else writes to {@code backup.url} once the current timeline in restore.from is sealed. */
+    private PromotionCheck.Builder targetOwner(Archive target, JournalHead current, boolean sameStore)
+            throws IOException {
+        for (var replica : replicas.entrySet()) {
+            if (!replica.getValue().getStoreProblem().isEmpty()) {
+                return failed("replica " + replica.getKey() + ": "
+                        + replica.getValue().getStoreProblem());
+            }
+        }
+        Optional<String> uncertain = backup.orElseThrow().uncertain();
+        if (sameStore && uncertain.isPresent()) {
+            return loss(
+                    PromotionLoss.NEWER_ENTRIES,
+                    "the writer of another timeline may not be fenced: " + uncertain.get());
+        }
+        for (Timeline each : target.timelines()) {
+            if (each.head().seal().isEmpty() && !(sameStore && each.id().equals(current.timeline()))) {
+                return failed("backup.url holds the open timeline " + each.id() + " of broker group "
+                        + each.head().owner().groupUuid() + ", which this take-over would not fence. Correct"
+                        + " restore.from, or give this cluster its own backup.url");
+            }
+        }
+        return passed((isFenced() ? "has fenced" : "fences") + " broker group "
+                + current.owner().groupUuid()
+                + (sameStore ? "" : "; the backup continues in another store, because backup.url differs"));
+    }
+
+    private PromotionCheck.Builder users() {
+        String outdated = "the users, permissions and access mode of " + end.time()
+                + " apply, even if they were changed later, because ";
+        if (backup.isEmpty()) {
+            var check = loss(PromotionLoss.NEWER_USERS, outdated + whyUnreadable());
+            return isCopyWithoutStore() ? check.setResult(CheckResult.CHECK_RESULT_ACCEPTED) : check;
+        }
+        try {
+            newerUsers = backup.get()
+                    .usersAfter(end.index(), membership.groupUuid())
+                    .filter(newest -> replayed.users()
+                            .map(own -> newest.version().isNewerThan(own.version()))
+                            .orElse(true));
+            return passed("the newest users and permissions in the backup apply");
+        } catch (IOException e) {
+            return loss(PromotionLoss.NEWER_USERS, outdated + "the newest are unreadable: " + BackupReplayer.reason(e));
+        }
+    }
+
+    private PromotionCheck.Builder secret(ClusterSettings settings) {
+        if (settings.getLockedKeysCount() == 0 || settings.getUsersCount() == 0) {
+            return passed("no user has a secret");
+        }
+        String locked = replicas.entrySet().stream()
+                .filter(replica -> !replica.getValue().getUnlocksUsers())
+                .map(replica -> replica.getKey().toString())
+                .collect(Collectors.joining(", "));
+        return locked.isEmpty()
+                ? passed("the cluster secret decrypts the users' secrets")
+                : loss(
+                        PromotionLoss.USER_SECRETS,
+                        "no user can log in, because the cluster secret of replica " + locked + " does not decrypt the"
+                                + " users' secrets. Install the original cluster's secret file on all replicas");
+    }
+
+    private PromotionCheck.Builder space() {
+        // The other replicas' sizes can include trimmed entries, so they count only if one of them is ahead.
+        long logBytes = end.equals(replayed.progress().position().orElseThrow())
+                ? inspector.replayer().logSize().bytes()
+                : replicas.values().stream()
+                        .mapToLong(ReplicaFacts::getLogBytes)
+                        .max()
+                        .orElseThrow();
+        long neededBytes = (long) (logBytes / RetentionConfig.TRIM_SHARE) + 1;
+        List<String> remedies = new ArrayList<>();
+        replicas.forEach((id, facts) -> {
+            long missingBytes = neededBytes - facts.getCapacityBytes();
+            if (missingBytes > 0) {
+                remedies.add("replica " + id + " needs "
+                        + (facts.getCapacityFixed()
+                                ? "a raft.maxBytes of at least " + mebibytes(neededBytes)
+                                : mebibytes((long) (missingBytes / LogCapacity.FREE_SHARE)) + " more free disk space"));
+            }
+        });
+        String log = "the log of " + mebibytes(logBytes);
+        return remedies.isEmpty()
+                ? passed(log + " is below the size at which retention deletes messages")
+                : loss(
+                        PromotionLoss.OLDEST_MESSAGES,
+                        log + " is so full that retention deletes the oldest messages at once, even unread ones: "
+                                + String.join("; ", remedies));
+    }
+
+    /** Rounds up, so that following the advice is enough. */
+    private static String mebibytes(long bytes) {
+        return ((bytes + (1 << 20) - 1) >> 20) + "MiB";
+    }
+
+    /** Returns the median. Of two clocks it is the earlier one, because the time of the log can only advance. */
+    private long agreedOffset() {
+        return clockOffsets.values().stream().sorted().toList().get((clockOffsets.size() - 1) / 2);
+    }
+
+    private long nowMillis() {
+        return agreedOffset()
+                + TimeUnit.NANOSECONDS.toMillis(dependencies.nanoClock().getAsLong());
+    }
+
+    private PromotionCheck.Builder clocks() {
+        long agreed = agreedOffset();
+        List<String> wrong = clockOffsets.entrySet().stream()
+                .filter(clock -> Math.abs(clock.getValue() - agreed) > MajorityWallClock.WRONG_MILLIS)
+                .map(clock ->
+                        "; the clock of replica " + clock.getKey() + " is " + Math.abs(clock.getValue() - agreed) / 1000
+                                + (clock.getValue() > agreed ? " s ahead" : " s behind"))
+                .toList();
+        String now = Instant.ofEpochMilli(nowMillis()) + String.join("", wrong);
+        if (2 * wrong.size() >= clockOffsets.size()) {
+            return loss(
+                    PromotionLoss.RESTORE_TIMES,
+                    "new entries may be misdated, because no majority of the clocks agrees with " + now
+                            + ". Correct the clocks");
+        }
+        if (nowMillis() + MajorityWallClock.WRONG_MILLIS < end.timeMillis()) {
+            return loss(
+                    PromotionLoss.RESTORE_TIMES,
+                    "new entries are misdated until " + end.time()
+                            + ", the time of the last restored entry, because the" + " clocks show " + now
+                            + ". Correct the clocks, or wait");
+        }
+        return passed("the agreed time is " + now);
+    }
+
+    private PromotionCheck.Builder restoreTime(Instant time) {
+        String unknown = "entries from before " + time + " may be missing, because ";
+        if (backup.isEmpty()) {
+            return loss(PromotionLoss.NEWER_ENTRIES, unknown + whyUnreadable());
+        }
+        try {
+            return ClampedPeriod.containing(
+                            backup.get().restored(), time.toEpochMilli(), end, MajorityWallClock.WRONG_MILLIS)
+                    .map(period -> loss(
+                            PromotionLoss.NEWER_ENTRIES,
+                            unknown + "a wrong clock has misdated the entries between " + period.after() + " and "
+                                    + period.until() + ". Set restore.to to one of these two times"))
+                    .orElseGet(() -> passed("the backup shows no wrong clock at " + time));
+        } catch (IOException e) {
+            return loss(
+                    PromotionLoss.NEWER_ENTRIES,
+                    unknown + "their times cannot be checked: " + BackupReplayer.reason(e));
+        }
+    }
+
+    private static PromotionCheck.Builder passed(String detail) {
+        return PromotionCheck.newBuilder()
+                .setResult(CheckResult.CHECK_RESULT_PASSED)
+                .setDetail(detail);
+    }
+
+    private static PromotionCheck.Builder failed(String detail) {
+        return PromotionCheck.newBuilder()
+                .setResult(CheckResult.CHECK_RESULT_FAILED)
+                .setDetail(detail);
+    }
+
+    private PromotionCheck.Builder loss(PromotionLoss loss, String detail) {
+        var check = failed(detail).setLoss(loss.label());
+        return request.getAcceptedLossesList().contains(loss.label())
+                ? check.setResult(CheckResult.CHECK_RESULT_ACCEPTED)
+                : check;
+    }
+}

@@ -1,0 +1,32 @@
+package io.argosy.cli.basics;
+
+import io.argosy.admin.CommandFailure;
+import io.argosy.broker.restore.PromotionLoss;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import picocli.CommandLine.Option;
+
+/** The option that lets a promotion proceed although one of its checks has found a loss. */
+public final class AcceptLossOption {
+
+    @Option(
+            names = "--accept-loss",
+            split = ",",
+            paramLabel = "LOSS",
+            description = "Accept the loss that a failed check of the restore has named: newer-entries, newer-users,"
+                    + " user-secrets, oldest-messages, restore-times or damaged-messages. Can be repeated")
+    private List<String> names = new ArrayList<>();
+
+    /** Returns the names of the accepted losses, or fails with a usage error if one is unknown. */
+    public List<String> names() {
+        List<String> known =
+                Stream.of(PromotionLoss.values()).map(PromotionLoss::label).toList();
+        for (String name : names) {
+            CommandFailure.usageIf(
+                    !known.contains(name),
+                    "invalid --accept-loss '" + name + "': use one of " + String.join(", ", known));
+        }
+        return names;
+    }
+}
