@@ -11,6 +11,7 @@ import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
@@ -23,9 +24,9 @@ import java.util.stream.Collectors;
  */
 public final class Archive {
 
-    private static final Pattern TIMELINE_ID = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
-    private static final Pattern GROUP_DIRECTORY = Pattern.compile("([A-Za-z0-9_.-]|=[0-9A-F]{2})+");
-    private static final int SEAL_ATTEMPTS_MAX = 100;
+    static final Pattern TIMELINE_ID = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
+    static final Pattern GROUP_DIRECTORY = Pattern.compile("([A-Za-z0-9_.-]|=[0-9A-F]{2})+");
+    private static final int APPEND_ATTEMPTS_MAX = 100;
 
     private final VerifiedStore store;
     private final String group;
@@ -44,7 +45,7 @@ public final class Archive {
         for (String name : store.listDirectories("")) {
             if (GROUP_DIRECTORY.matcher(name).matches()
                     && store.listDirectories(name + "/").stream().anyMatch(TIMELINE_ID.asMatchPredicate())) {
-                groups.add(URLDecoder.decode(name.replace('=', '%'), StandardCharsets.UTF_8));
+                groups.add(unescape(name));
             }
         }
         return groups;
@@ -149,7 +150,8 @@ public final class Archive {
                 List.of(),
                 List.of(),
                 Optional.empty(),
-                Optional.empty());
+                Optional.empty(),
+                OptionalLong.empty());
         return create(id, owner, JournalRecord.first(start, 0, catalog));
     }
 
@@ -179,12 +181,7 @@ public final class Archive {
                 new ArrayList<>(head.sections().subList(0, head.sections().indexOf(section)));
         ancestors.add(new JournalSection(section.timeline(), section.firstRecord(), lastRecord.number(), forkIndex));
 
-        Optional<Catalog.UserTable> users = Optional.empty();
-        Optional<ByteBuffer> table = parent.newestUsers();
-        if (table.isPresent()) {
-            String prefix = journal(id).layout().prefix(TimelineLayout.USERS, forkIndex);
-            users = Optional.of(new Catalog.UserTable(forkIndex, store.put(prefix, List.of(table.get()))));
-        }
+        Optional<Catalog.UserTable> users = copyUsers(parent, id, forkIndex);
         Catalog catalog = new Catalog(
                 new Catalog.Origin(owner, nowMillis, Optional.of(new ForkPoint(parentId, forkIndex))),
                 new Catalog.Retained(head.start(), head.catalog().retained().chunkBytesBefore(), ancestors, 1),
@@ -195,12 +192,27 @@ public final class Archive {
                         .filter(checkpoint -> checkpoint.index() <= forkIndex)
                         .toList(),
                 users,
-                Optional.empty());
+                Optional.empty(),
+                OptionalLong.empty());
         // Do not record the checksum of the entry at the branch point. That entry may be a Raft membership entry, whose
         // content a restore replaces.
         LogPosition fork = parent.positionAt(forkIndex);
         LogPosition last = new LogPosition(forkIndex, fork.term(), fork.timeMillis(), 0);
         return create(id, owner, JournalRecord.first(last, lastRecord.chunkBytes(), catalog));
+    }
+
+    private Optional<Catalog.UserTable> copyUsers(Timeline parent, UUID child, long forkIndex) throws IOException {
+        Optional<ByteBuffer> table;
+        try {
+            table = parent.newestUsers();
+        } catch (DamagedObjectException e) {
+            // The damage must not prevent the child's backup. Its writer stores the current users first.
+            return Optional.empty();
+        }
+        String prefix = journal(child).layout().prefix(TimelineLayout.USERS, forkIndex);
+        return table.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new Catalog.UserTable(forkIndex, store.put(prefix, List.of(table.get()))));
     }
 
     /**
@@ -210,17 +222,48 @@ public final class Archive {
      * @return the final state of the timeline
      */
     public JournalHead seal(UUID id, Seal seal) throws IOException {
+        return append(id, writer -> writer.commitSeal(seal));
+    }
+
+    /**
+     * Seals a timeline like {@link #seal}, but only while the mark is active. Of this seal and a simultaneous
+     * withdrawal, exactly one succeeds.
+     *
+     * @return the newest state of the timeline, in which the caller must check the mark and the seal
+     */
+    public JournalHead sealAtMark(HandOverMark mark, Seal seal) throws IOException {
+        return append(
+                mark.timeline(),
+                writer -> mark.isActiveIn(writer.head()) ? writer.commitSeal(seal) : CommitResult.REJECTED);
+    }
+
+    /**
+     * Withdraws the {@link HandOverMark} of a timeline. Appends a record even if there is no mark, so that a mark that
+     * is still in flight loses its record number. Every version can read that record.
+     *
+     * @return the newest state of the timeline; if it is sealed, the withdrawal has failed
+     */
+    public JournalHead withdrawHandOverMark(UUID id, long nowMillis) throws IOException {
+        return append(id, writer -> writer.commitWithdrawal(nowMillis));
+    }
+
+    private interface Commit {
+        CommitResult run(JournalWriter writer) throws IOException;
+    }
+
+    /** Appends a record in competition with the timeline's current writer. */
+    private JournalHead append(UUID id, Commit commit) throws IOException {
         JournalWriter writer = new JournalWriter(require(id));
         // First check that the store refuses to overwrite objects. Otherwise the timeline's current writer could
-        // replace the record that seals it.
+        // replace the new record.
         requireRejected(journal(id).create(writer.head().record()));
-        for (int attempt = 0; attempt < SEAL_ATTEMPTS_MAX; attempt++) {
-            if (writer.commitSeal(seal) != CommitResult.CONFLICT) {
+        for (int attempt = 0; attempt < APPEND_ATTEMPTS_MAX; attempt++) {
+            if (commit.run(writer) != CommitResult.CONFLICT) {
                 journal(id).moveMarkerTo(writer.head().number());
                 return writer.head();
             }
         }
-        throw new IOException("cannot seal the backup timeline " + id + ": its owner keeps writing first");
+        throw new IOException("cannot write to the backup timeline " + id + ": its owner keeps writing first");
     }
 
     /**
@@ -348,8 +391,12 @@ public final class Archive {
         return directory + "probe/" + id;
     }
 
+    static String unescape(String name) {
+        return URLDecoder.decode(name.replace('=', '%'), StandardCharsets.UTF_8);
+    }
+
     /** Replaces each byte that is not safe in a file name or an S3 key with {@code =XX}. */
-    private static String escape(String name) {
+    static String escape(String name) {
         if (name.isEmpty()) {
             throw new IllegalArgumentException("The name of the broker group is empty.");
         }

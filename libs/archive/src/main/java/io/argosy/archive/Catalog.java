@@ -2,6 +2,7 @@ package io.argosy.archive;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
@@ -11,6 +12,7 @@ import java.util.stream.Stream;
  *
  * @param retained where the unexpired log entries begin
  * @param checkpoints the checkpoints in ascending order of their index; the log entries that they need have not expired
+ * @param handOverIndex the index of the active {@link HandOverMark}
  */
 record Catalog(
         Origin origin,
@@ -18,7 +20,8 @@ record Catalog(
         List<Gap> gaps,
         List<Checkpoint> checkpoints,
         Optional<UserTable> users,
-        Optional<Seal> seal) {
+        Optional<Seal> seal,
+        OptionalLong handOverIndex) {
 
     /** The properties of a timeline that are fixed when it is created. */
     record Origin(TimelineOwner owner, long createdMillis, Optional<ForkPoint> parent) {}
@@ -37,26 +40,32 @@ record Catalog(
     record UserTable(long index, ObjectRef object) {}
 
     Catalog withGap(Gap gap) {
-        return new Catalog(origin, retained, plus(gaps, gap), checkpoints, users, seal);
+        return new Catalog(origin, retained, plus(gaps, gap), checkpoints, users, seal, handOverIndex);
     }
 
     Catalog withCheckpoint(Checkpoint checkpoint) {
-        return new Catalog(origin, retained, gaps, plus(checkpoints, checkpoint), users, seal);
+        return new Catalog(origin, retained, gaps, plus(checkpoints, checkpoint), users, seal, handOverIndex);
     }
 
     Catalog withUsers(UserTable table) {
-        return new Catalog(origin, retained, gaps, checkpoints, Optional.of(table), seal);
+        return new Catalog(origin, retained, gaps, checkpoints, Optional.of(table), seal, handOverIndex);
     }
 
     Catalog withSeal(Seal newSeal) {
-        return new Catalog(origin, retained, gaps, checkpoints, users, Optional.of(newSeal));
+        // After a reset or a recovery, the owner continues in another timeline and can no longer withdraw the mark.
+        OptionalLong mark = newSeal.reason() == Seal.Reason.TAKE_OVER ? handOverIndex : OptionalLong.empty();
+        return new Catalog(origin, retained, gaps, checkpoints, users, Optional.of(newSeal), mark);
+    }
+
+    Catalog withHandOverIndex(OptionalLong index) {
+        return new Catalog(origin, retained, gaps, checkpoints, users, seal, index);
     }
 
     Catalog withRetained(Retained newRetained, List<Checkpoint> keptCheckpoints) {
         List<Gap> keptGaps = gaps.stream()
                 .filter(gap -> gap.last().index() >= newRetained.start().index())
                 .toList();
-        return new Catalog(origin, newRetained, keptGaps, keptCheckpoints, users, seal);
+        return new Catalog(origin, newRetained, keptGaps, keptCheckpoints, users, seal, handOverIndex);
     }
 
     void encode(FieldWriter out) {
@@ -74,6 +83,8 @@ record Catalog(
                 .putList(checkpoints, Checkpoint::encode)
                 .putOptional(users, (table, to) -> table.object().encode(to.putLong(table.index())))
                 .putOptional(seal, Seal::encode);
+        // The catalog ends its record, so a catalog without a mark keeps the layout of the feature levels below 17.
+        handOverIndex.ifPresent(out::putLong);
     }
 
     static Catalog decode(FieldReader in) {
@@ -86,7 +97,8 @@ record Catalog(
                 in.getList(Gap::decode),
                 in.getList(Checkpoint::decode),
                 in.getOptional(table -> new UserTable(table.getLong(), ObjectRef.decode(table))),
-                in.getOptional(Seal::decode));
+                in.getOptional(Seal::decode),
+                in.hasRemaining() ? OptionalLong.of(in.getLong()) : OptionalLong.empty());
     }
 
     private static <T> List<T> plus(List<T> list, T element) {

@@ -34,6 +34,10 @@ final class FieldReader {
         return value;
     }
 
+    boolean hasRemaining() {
+        return buffer.hasRemaining();
+    }
+
     byte getByte() {
         return buffer.get();
     }

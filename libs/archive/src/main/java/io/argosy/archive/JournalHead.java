@@ -63,6 +63,11 @@ public final class JournalHead {
         return catalog.seal();
     }
 
+    /** Returns the index of the active {@link HandOverMark}. A take-over keeps the mark, and any other seal ends it. */
+    public OptionalLong handOverIndex() {
+        return catalog.handOverIndex();
+    }
+
     /** Returns the ranges of log entries after {@link #start()} that are missing from the backup, oldest first. */
     public List<Gap> gaps() {
         return catalog.gaps();

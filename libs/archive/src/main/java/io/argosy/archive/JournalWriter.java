@@ -224,6 +224,19 @@ public final class JournalWriter {
                 .map(newest -> layout.record(first));
     }
 
+    /** Writes a {@link HandOverMark} at the last backed-up entry. Versions below feature level 17 cannot read it. */
+    public synchronized CommitResult commitHandOverMark(long nowMillis) throws IOException {
+        return commit(nowMillis, head -> {
+            OptionalLong index = OptionalLong.of(head.last().index());
+            return append(head, head.catalog().withHandOverIndex(index), nowMillis);
+        });
+    }
+
+    synchronized CommitResult commitWithdrawal(long nowMillis) throws IOException {
+        return commit(
+                nowMillis, head -> append(head, head.catalog().withHandOverIndex(OptionalLong.empty()), nowMillis));
+    }
+
     synchronized CommitResult commitSeal(Seal seal) throws IOException {
         return commit(seal.timeMillis(), head -> append(head, head.catalog().withSeal(seal), seal.timeMillis()));
     }

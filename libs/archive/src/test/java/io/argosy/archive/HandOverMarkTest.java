@@ -1,0 +1,78 @@
+package io.argosy.archive;
+
+import static io.argosy.archive.SampleArchive.OWNER;
+import static io.argosy.archive.SampleArchive.SUCCESSOR;
+import static io.argosy.archive.SampleArchive.TIMELINE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class HandOverMarkTest {
+
+    private static final HandOverMark MARK = new HandOverMark("g1", TIMELINE, 5);
+    private static final Seal TAKE_OVER = new Seal(Seal.Reason.TAKE_OVER, SUCCESSOR.groupUuid(), 0);
+
+    private final InMemoryStore store = new InMemoryStore();
+    private SampleArchive sample;
+
+    @BeforeEach
+    void begin(@TempDir Path scratch) throws IOException {
+        sample = new SampleArchive(store, ArchiveKeys.NONE, "g1", scratch).append(5).checkpoint(4, 1);
+    }
+
+    @Test
+    void markSurvivesLaterRecordsAndATakeOverButIsNotInherited() throws IOException {
+        sample.writer.commitHandOverMark(sample.now());
+        sample.append(9).checkpoint(9, 8).users(9, "alice").expire(9);
+
+        assertThat(sample.archive.sealAtMark(MARK, TAKE_OVER).seal()).contains(TAKE_OVER);
+
+        assertThat(MARK.isActiveIn(withdraw())).isTrue();
+        assertThat(sample.takeOver(9).timeline().head().handOverIndex()).isEmpty();
+    }
+
+    @Test
+    void withdrawnMarkCannotBeSealedEvenAfterAnotherHandOver() throws IOException {
+        sample.writer.commitHandOverMark(sample.now());
+        assertThat(withdraw().handOverIndex()).isEmpty();
+        assertThat(sample.archive.sealAtMark(MARK, TAKE_OVER).seal()).isEmpty();
+
+        sample.writer.refresh();
+        sample.append(9).writer.commitHandOverMark(sample.now());
+
+        assertThat(sample.archive.sealAtMark(MARK, TAKE_OVER).seal()).isEmpty();
+    }
+
+    @Test
+    void withdrawalDefeatsAMarkThatIsStillInFlight() throws IOException {
+        withdraw();
+
+        assertThat(sample.writer.commitHandOverMark(sample.now())).isEqualTo(CommitResult.CONFLICT);
+    }
+
+    @Test
+    void sealOfAForcedRecoveryEndsTheMark() throws IOException {
+        sample.writer.commitHandOverMark(sample.now());
+        sample.archive.seal(TIMELINE, new Seal(Seal.Reason.RECOVERY, OWNER.groupUuid(), 0));
+
+        assertThat(MARK.isActiveIn(sample.archive.sealAtMark(MARK, TAKE_OVER))).isFalse();
+    }
+
+    @Test
+    void textNeedsNoQuotingAndIsRejectedIfIncomplete() {
+        HandOverMark mark = new HandOverMark("a|b:c", TIMELINE, 5);
+
+        assertThat(mark).hasToString("a=7Cb=3Ac:" + TIMELINE + ":5");
+        assertThat(HandOverMark.parse(mark.toString())).isEqualTo(mark);
+        assertThatThrownBy(() -> HandOverMark.parse("g1:" + TIMELINE)).hasMessageContaining("not a hand-over mark");
+    }
+
+    private JournalHead withdraw() throws IOException {
+        return sample.archive.withdrawHandOverMark(TIMELINE, sample.now());
+    }
+}
