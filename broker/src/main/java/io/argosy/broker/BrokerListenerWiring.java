@@ -342,7 +342,7 @@ final class BrokerListenerWiring {
                 .setClockAheadMillis(ground.clock.skew().aheadMillis())
                 .setClocksCompared(ground.clock.skew().replicas())
                 .setOpenToAll(openToAll)
-                .setEncryption(ground.clientTls.describe(ground.clock.instant()))
+                .setEncryption(ground.clientTls.describe(ground.clock.instant()).toBuilder().setUsersLocked(!replica.rights.table().canVerify()))
                 .setChecksUsers(!replica.rights.table().isOff())
                 .addAllManagedByAll(replica.rights.managedByAll())
                 .addAllOlderSecrets(replica.rights.olderSecrets())

@@ -356,7 +356,7 @@ final class PromotionChecks {
     }
 
     private PromotionCheck.Builder secret(ClusterSettings settings) {
-        if (settings.getLockedKeysCount() == 0 || settings.getUsersCount() == 0) {
+        if (settings.getUsersList().stream().allMatch(user -> user.getSecretsCount() == 0)) {
             return passed("no user has a secret");
         }
         String locked = replicas.entrySet().stream()

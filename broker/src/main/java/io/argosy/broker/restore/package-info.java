@@ -8,7 +8,7 @@
  * from      to        trigger
  * empty     (broker)  another replica has a leader, or has accepted a promotion: this one starts as an empty broker
  * empty     member    all other replicas are restoring; the lowest ID creates the membership, and the others copy it
- * member    accepted  an operator promotes at this replica, or another replica has accepted a promotion
+ * member    accepted  a promotion passes its checks here, or another replica has accepted a promotion
  * accepted  decided   a majority has accepted the same promotion, or another replica reports a decision
  * accepted  decided   all replicas have accepted promotions, none with a majority: each picks the same one of them
  * decided   finished  the log ends with the promotion's entries, or is marked as incomplete

@@ -284,7 +284,7 @@ final class PromoterTest {
         SecureRandom random = new SecureRandom();
         var settings = ClusterSettings.newBuilder()
                 .addAllLockedKeys(UserSecretCipher.fresh(random).wrappedWith(SECRET, random));
-        IntStream.range(0, count).forEach(i -> settings.addUsersBuilder().setName("user" + i));
+        IntStream.range(0, count).forEach(i -> settings.addUsersBuilder().setName("user" + i).addSecrets(ByteString.EMPTY));
         var users = new ReplaceClusterSettings(
                 MILLIS,
                 0,

@@ -8,6 +8,7 @@ import io.argosy.cli.Run;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.CheckResult;
 import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.PromoteStandbyRequest;
@@ -25,17 +26,20 @@ import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs {@code backup promote} against a replica that is still replaying, or whose proposal loses. */
+/** Runs {@code backup promote} against simulated replicas. */
 final class PromoteCommandTest {
 
     private static final AdminStatus OK =
@@ -48,6 +52,55 @@ final class PromoteCommandTest {
 
     /** The progress that the replica reports in its first responses. */
     private final Queue<Integer> replayPercents = new ConcurrentLinkedQueue<>();
+
+    private final AtomicBoolean promoted = new AtomicBoolean();
+
+    /** The result of the checks in each broker group. Without any, there is one broker of a version without checks. */
+    private final List<CheckResult> results = new ArrayList<>();
+
+    @Test
+    void oldBrokerIsNotPromotedByADryRunOrWithAMark() throws IOException {
+        for (String option : List.of("--dry-run", "--expect-mark=" + mark("g1"))) {
+            Run run = takeOver(PROPOSED, option);
+
+            assertThat(run.err()).contains("too old");
+            assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
+        }
+        assertThat(promoted).isFalse();
+    }
+
+    @Test
+    void failedCheckOfOneBrokerGroupPromotesNone() throws IOException {
+        results.addAll(List.of(CheckResult.CHECK_RESULT_PASSED, CheckResult.CHECK_RESULT_FAILED));
+
+        Run run = takeOver(PROPOSED);
+
+        assertThat(run.err()).contains("broker group g2", "--accept-loss newer-users", "nothing was changed");
+        assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(promoted).isFalse();
+    }
+
+    @Test
+    void dryRunListsTheChecksAndPromotesNothing() throws IOException {
+        results.add(CheckResult.CHECK_RESULT_ACCEPTED);
+
+        Run run = takeOver(PROPOSED, "--dry-run");
+
+        assertThat(run.code()).as(run.err()).isZero();
+        assertThat(run.json().at("/items/0/result").asText()).isEqualTo("accepted");
+        assertThat(promoted).isFalse();
+    }
+
+    @Test
+    void unknownLossAndMarkOfAnotherBrokerGroupAreUsageErrors() throws IOException {
+        for (String option : List.of("--accept-loss=all", "--expect-mark=", "--expect-mark=" + mark("g2"))) {
+            assertThat(takeOver(PROPOSED, option).code()).as(option).isEqualTo(CliExitCodes.USAGE);
+        }
+    }
+
+    private static String mark(String group) {
+        return group + ":" + new UUID(1, 1) + ":10";
+    }
 
     @Test
     void printsThePromotionThatTookEffect() throws IOException {
@@ -75,9 +128,24 @@ final class PromoteCommandTest {
         assertThat(run.err()).containsOnlyOnce("is replaying the backup: 10 %").contains("70 %");
     }
 
-    private Run takeOver(Promotion decided) throws IOException {
-        Path secret = LoneNamesrv.secret(directory);
-        AtomicBoolean promoted = new AtomicBoolean();
+    private Run takeOver(Promotion decided, String... options) throws IOException {
+        Path secret = LoneNamesrv.secret(Files.createTempDirectory(directory, "run"));
+        List<String> words = new ArrayList<>(
+                List.of("backup", "promote", "--secret-file=" + secret, "--take-over", "--yes", "--output=json"));
+        words.addAll(List.of(options));
+        List<Server> servers = new ArrayList<>();
+        try {
+            for (int group = 0; group < Math.max(1, results.size()); group++) {
+                servers.add(replica(group, decided, secret));
+                words.add("--admin=127.0.0.1:" + servers.get(group).getPort());
+            }
+            return Run.of(words.toArray(String[]::new));
+        } finally {
+            servers.forEach(Server::shutdownNow);
+        }
+    }
+
+    private Server replica(int group, Promotion decided, Path secret) throws IOException {
         NettyServerBuilder builder =
                 PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
         new PeerAuthenticator(ClusterSecret.load(secret), new SecureRandom(), System::nanoTime).guard(builder);
@@ -87,11 +155,12 @@ final class PromoteCommandTest {
                     DescribeReplicaRequest request, StreamObserver<DescribeReplicaResponse> caller) {
                 var replica = DescribeReplicaResponse.newBuilder()
                         .setStatus(OK)
-                        .setGroupName("g1")
+                        .setGroupName("g" + (group + 1))
                         .setReplicaId(1);
                 var restore = RestoreInfo.newBuilder()
                         .setState(RestoreState.RESTORE_STATE_FOLLOWING)
-                        .putAdminAddresses(1, "replaced by the address in --admin");
+                        .setChecksPromotion(!results.isEmpty())
+.putAdminAddresses(1, "replaced by the address in --admin");
                 Optional.ofNullable(replayPercents.poll())
                         .ifPresent(percent -> restore.setState(RestoreState.RESTORE_STATE_REPLAYING)
                                 .setPercent(percent));
@@ -105,6 +174,14 @@ final class PromoteCommandTest {
         });
         builder.addService(new StandbyGrpc.StandbyImplBase() {
             @Override
+            public void checkPromotion(PromoteStandbyRequest request, StreamObserver<PromoteStandbyResponse> caller) {
+                var response = PromoteStandbyResponse.newBuilder().setStatus(OK);
+                response.getReportBuilder().addChecksBuilder().setName("users").setLoss("newer-users").setResult(results.get(group));
+                caller.onNext(response.build());
+                caller.onCompleted();
+            }
+
+            @Override
             public void promote(PromoteStandbyRequest request, StreamObserver<PromoteStandbyResponse> caller) {
                 promoted.set(true);
                 caller.onNext(PromoteStandbyResponse.newBuilder()
@@ -114,13 +191,6 @@ final class PromoteCommandTest {
                 caller.onCompleted();
             }
         });
-        Server server = builder.build().start();
-        try {
-            String admin = "--admin=127.0.0.1:" + server.getPort();
-            return Run.of(
-                    "backup", "promote", admin, "--secret-file=" + secret, "--take-over", "--yes", "--output=json");
-        } finally {
-            server.shutdownNow();
-        }
+        return builder.build().start();
     }
 }

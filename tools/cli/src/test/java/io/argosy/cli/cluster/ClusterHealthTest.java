@@ -230,6 +230,13 @@ final class ClusterHealthTest {
     }
 
     @Test
+    void secretThatDoesNotDecryptTheUsersIsAProblem() {
+        var locked = answer(1, "LEADER").setEncryption(EncryptionInfo.newBuilder().setUsersLocked(true));
+
+        assertThat(problems(seen(locked))).singleElement().asString().startsWith("no user can log in at replica g1/1");
+    }
+
+    @Test
     void changeOfTheSecretUnderWayIsNoted() {
         ObservedReplica[] all = taking(taking("old", "new"), taking("old", "new"), taking("old", "new"));
 

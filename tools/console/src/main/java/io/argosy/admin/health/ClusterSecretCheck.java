@@ -25,11 +25,17 @@ public final class ClusterSecretCheck {
     /** The name servers that reject a replica's secret. */
     private final Set<String> rejecting = new TreeSet<>();
 
+    /** The replicas whose secret does not decrypt the users' secrets. */
+    private final Set<String> locked = new TreeSet<>();
+
     ClusterSecretCheck(List<ObservedReplica> seen) {
         for (ObservedReplica each : seen) {
             each.own().ifPresent(own -> {
                 put("replica " + each.name(), own.getEncryption().getClusterSecretsList());
                 own.getNameServersList().forEach(this::put);
+                if (own.getEncryption().getUsersLocked()) {
+                    locked.add(each.name());
+                }
             });
         }
         rejecting.removeAll(servers.keySet());
@@ -61,6 +67,11 @@ public final class ClusterSecretCheck {
     public List<String> problems() {
         List<String> problems = new ArrayList<>();
         rejecting.forEach(name -> problems.add(name + ": " + DIFFERS + CORRECT));
+        if (!locked.isEmpty()) {
+            problems.add("no user can log in at replica " + String.join(", ", locked)
+                    + ", because the cluster secret does not decrypt the users' secrets: run 'argosy cluster rekey"
+                    + " --old-secret-file FILE' with the previous cluster secret");
+        }
         if (new HashSet<>(servers.values()).size() < 2) {
             return problems;
         }
