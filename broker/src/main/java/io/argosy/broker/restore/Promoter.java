@@ -3,6 +3,8 @@ package io.argosy.broker.restore;
 import static io.argosy.broker.restore.PromotionReports.FENCED;
 
 import com.google.protobuf.ByteString;
+import io.argosy.archive.Archive;
+import io.argosy.archive.HandOverMark;
 import io.argosy.archive.JournalHead;
 import io.argosy.archive.LogPosition;
 import io.argosy.archive.Seal;
@@ -197,7 +199,10 @@ record Promoter(
         UUID timeline = checked.backup().orElseThrow().current().id();
         Seal seal = new Seal(Seal.Reason.TAKE_OVER, self, checked.nowMillis());
         try {
-            JournalHead head = dependencies.archive().open().seal(timeline, seal);
+            Archive archive = dependencies.archive().open();
+            JournalHead head = request.getExpectedMark().isEmpty()
+                    ? archive.seal(timeline, seal)
+                    : archive.sealAtMark(HandOverMark.parse(request.getExpectedMark()), seal);
             file.update(record -> record.setFenced(BackupView.isSealedBy(head, self)));
         } catch (IOException e) {
             throw new IOException(

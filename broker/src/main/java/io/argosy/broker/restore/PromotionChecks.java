@@ -3,6 +3,7 @@ package io.argosy.broker.restore;
 import io.argosy.archive.Archive;
 import io.argosy.archive.ArchiveException;
 import io.argosy.archive.ClampedPeriod;
+import io.argosy.archive.HandOverMark;
 import io.argosy.archive.JournalHead;
 import io.argosy.archive.LogPosition;
 import io.argosy.archive.Seal;
@@ -261,10 +262,32 @@ final class PromotionChecks {
                         + (problem.isEmpty() ? "" : ": " + problem));
     }
 
+    /** A missing mark is not a loss that can be accepted, because the primary still has the data. */
     private PromotionCheck.Builder mark() {
-        return request.getExpectedMark().isEmpty()
-                ? passed("no mark is expected")
-                : failed("the backup does not have the mark " + request.getExpectedMark());
+        if (request.getExpectedMark().isEmpty()) {
+            return passed("no mark is expected, so this promotion is not a planned hand-over");
+        }
+        if (backup.isEmpty()) {
+            return failed(whyUnreadable());
+        }
+        HandOverMark mark = HandOverMark.parse(request.getExpectedMark());
+        JournalHead current = backup.get().current().head();
+        if (!mark.timeline().equals(current.timeline())) {
+            return failed(
+                    "the mark is in timeline " + mark.timeline() + ", but the current timeline of " + config.from()
+                            + " is " + current.timeline()
+                            + ". Set restore.from to the primary's backup.url, and use the mark of"
+                            + " its latest hand-over");
+        }
+        if (!mark.isActiveIn(current)) {
+            return failed(
+                    config.from() + " does not have the mark " + mark + ": the hand-over was cancelled, or this"
+                            + " store is an outdated copy. Run 'argosy backup hand-over' again, and use the mark that it prints");
+        }
+        return backup.get().restoresCurrent() && end.index() >= mark.index()
+                ? passed("the replay has reached the mark " + mark)
+                : failed("the replay ends at entry " + end.index() + " of timeline " + replayed.timeline()
+                        + ", before the mark " + mark + ". Remove restore.to and restore.timeline, or fix the replay");
     }
 
     /** For a take-over, also inspects the replicas, because they must look for a test object while it exists. */

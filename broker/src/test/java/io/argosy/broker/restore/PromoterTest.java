@@ -10,6 +10,7 @@ import io.argosy.archive.ArchivedEntry;
 import io.argosy.archive.CheckpointUpload;
 import io.argosy.archive.ChunkBuilder;
 import io.argosy.archive.ClampedPeriod;
+import io.argosy.archive.HandOverMark;
 import io.argosy.archive.InMemoryStore;
 import io.argosy.archive.InMemoryStore.Fault;
 import io.argosy.archive.InMemoryStore.FaultPolicy;
@@ -284,13 +285,26 @@ final class PromoterTest {
         SecureRandom random = new SecureRandom();
         var settings = ClusterSettings.newBuilder()
                 .addAllLockedKeys(UserSecretCipher.fresh(random).wrappedWith(SECRET, random));
-        IntStream.range(0, count).forEach(i -> settings.addUsersBuilder().setName("user" + i).addSecrets(ByteString.EMPTY));
+        IntStream.range(0, count)
+                .forEach(i -> settings.addUsersBuilder().setName("user" + i).addSecrets(ByteString.EMPTY));
         var users = new ReplaceClusterSettings(
                 MILLIS,
                 0,
                 new SettingsVersion(FIRST, 1, "g1", 1),
                 settings.build().toByteString().asReadOnlyByteBuffer());
         primary.commitUsers(primary.head().last().index() + 1, users.encode(), MILLIS);
+    }
+
+    private static PromoteStandbyRequest expecting(UUID timeline, long index) {
+        return TAKE_OVER.toBuilder()
+                .setExpectedMark(new HandOverMark("g1", timeline, index).toString())
+                .build();
+    }
+
+    private PromoteStandbyRequest handOver() throws IOException {
+        long index = append().index();
+        primary.commitHandOverMark(MILLIS);
+        return expecting(FIRST, index);
     }
 
     private interface PrimaryAction {
@@ -432,6 +446,33 @@ final class PromoterTest {
 
         assertThat(standby(Optional.empty()).promote(TAKE_OVER, OPERATOR).getWarning())
                 .isEmpty();
+    }
+
+    @Test
+    void plannedHandOverNeedsItsOwnActiveMark() throws Exception {
+        Promoter promoter = standby(Optional.empty());
+        assertRejected(promoter, expecting(SECOND, 2), "hand-over-mark", "Set restore.from");
+        assertRejected(promoter, expecting(FIRST, 2), "does not have the mark");
+        PromoteStandbyRequest request = handOver();
+        store.setFaults((operation, key) -> key.contains("/log/") ? Fault.DROP_REQUEST : Fault.NONE);
+        assertRejected(promoter, accepting(request, PromotionLoss.NEWER_ENTRIES), "before the mark");
+        store.setFaults(FaultPolicy.NONE);
+
+        assertThat(promoter.promote(request, OPERATOR).getEndIndex()).isEqualTo(3);
+        assertThatThrownBy(() -> promoter.promote(expecting(FIRST, 4), OPERATOR))
+                .hasMessageContaining("already promoted without");
+    }
+
+    @Test
+    void handOverThatIsCancelledDuringTheChecksIsNotSealed() throws Exception {
+        Promoter promoter = standby(Optional.empty());
+        PromoteStandbyRequest request = handOver();
+        beforeTheSeal(() -> archive.withdrawHandOverMark(FIRST, MILLIS));
+
+        assertThatThrownBy(() -> promoter.promote(request, OPERATOR))
+                .hasMessageContaining("cancelled")
+                .hasMessageNotContaining("is fenced");
+        assertThat(primary.refresh().seal()).isEmpty();
     }
 
     @Test

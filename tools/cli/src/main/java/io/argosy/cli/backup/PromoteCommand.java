@@ -14,6 +14,7 @@ import io.argosy.admin.Sleeper;
 import io.argosy.admin.format.ColumnLayout;
 import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.admin.format.OutputFields;
+import io.argosy.archive.HandOverMark;
 import io.argosy.cli.backup.RestoringGroup.Replica;
 import io.argosy.cli.basics.AcceptLossOption;
 import io.argosy.cli.basics.ConfirmationOption;
@@ -149,7 +150,11 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
     /** Returns the mark of each broker group. Either every broker group has a mark, or none has. */
     private Map<String, String> marksOf(List<RestoringGroup> groups) {
         Map<String, String> byGroup = new TreeMap<>();
-        marks.forEach(mark -> byGroup.put(mark.substring(0, Math.max(0, mark.indexOf(':'))), mark));
+        try {
+            marks.stream().map(HandOverMark::parse).forEach(mark -> byGroup.put(mark.group(), mark.toString()));
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage("invalid --expect-mark: " + e.getMessage());
+        }
         List<String> names = groups.stream().map(RestoringGroup::name).toList();
         CommandFailure.usageIf(
                 !marks.isEmpty()

@@ -160,7 +160,7 @@ final class PromoteCommandTest {
                 var restore = RestoreInfo.newBuilder()
                         .setState(RestoreState.RESTORE_STATE_FOLLOWING)
                         .setChecksPromotion(!results.isEmpty())
-.putAdminAddresses(1, "replaced by the address in --admin");
+                        .putAdminAddresses(1, "replaced by the address in --admin");
                 Optional.ofNullable(replayPercents.poll())
                         .ifPresent(percent -> restore.setState(RestoreState.RESTORE_STATE_REPLAYING)
                                 .setPercent(percent));
@@ -176,7 +176,11 @@ final class PromoteCommandTest {
             @Override
             public void checkPromotion(PromoteStandbyRequest request, StreamObserver<PromoteStandbyResponse> caller) {
                 var response = PromoteStandbyResponse.newBuilder().setStatus(OK);
-                response.getReportBuilder().addChecksBuilder().setName("users").setLoss("newer-users").setResult(results.get(group));
+                response.getReportBuilder()
+                        .addChecksBuilder()
+                        .setName("users")
+                        .setLoss("newer-users")
+                        .setResult(results.get(group));
                 caller.onNext(response.build());
                 caller.onCompleted();
             }

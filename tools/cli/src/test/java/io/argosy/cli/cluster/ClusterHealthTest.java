@@ -231,7 +231,8 @@ final class ClusterHealthTest {
 
     @Test
     void secretThatDoesNotDecryptTheUsersIsAProblem() {
-        var locked = answer(1, "LEADER").setEncryption(EncryptionInfo.newBuilder().setUsersLocked(true));
+        var locked =
+                answer(1, "LEADER").setEncryption(EncryptionInfo.newBuilder().setUsersLocked(true));
 
         assertThat(problems(seen(locked))).singleElement().asString().startsWith("no user can log in at replica g1/1");
     }
