@@ -126,7 +126,7 @@ public final class LeaderFixture {
                 state,
                 proposals,
                 reserves(capacity, group -> false),
-                new UnreadDeletionMonitor(progress, topics, queues, queues::trims, () -> 0),
+                new UnreadDeletionMonitor(progress, topics, queues::trims, () -> 0),
                 beforeTrim,
                 copier(),
                 RetentionConfig.of(capacity, segmentBytes),

@@ -244,7 +244,7 @@ public final class LeaderWiring {
         deletionsDue = new DeletedResourcePurger(
                 state, proposer, () -> leadership.view().self() && dependencies.clockChecked.getAsBoolean(), clock);
         deletedUnread = new UnreadDeletionMonitor(
-                state.progress(), state.topics(), state.queues(), state.queues()::trims, dependencies.nanoClock);
+                state.progress(), state.topics(), state.queues()::trims, dependencies.nanoClock);
         bodies = new PendingMessageReader(state.pending(), dependencies.log);
         reserves = new ReserveAllocator(
                 node,

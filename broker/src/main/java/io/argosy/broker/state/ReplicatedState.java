@@ -6,6 +6,7 @@ import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.ConsumerMetadataTable;
+import io.argosy.broker.state.group.DeletionCounts;
 import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.broker.state.queue.CompactBatchApplier;
 import io.argosy.broker.state.queue.PublishApplier;
@@ -57,7 +58,10 @@ public record ReplicatedState(
                 topicId -> topics.stored(topicId).isPresent(),
                 topicId -> topics.topic(topicId).isPresent(),
                 queues,
+                new DeletionCounts(topics, queues, () -> features.isOn(Feature.DELETION_COUNTS)),
                 () -> features.isOn(Feature.ACK_TIMEOUT));
+        features.onEnable(Feature.DELETION_COUNTS, progress::restartDeletionCounts);
+        queues.expireExactlyWhen(() -> features.isOn(Feature.DELETION_COUNTS));
         topics.onDelete(progress::topicDeleted);
         topics.onRestore((topicId, renamed, entryTimeMillis) -> progress.topicRestored(topicId, entryTimeMillis));
         topics.onSpread(progress::topicSpread);

@@ -33,6 +33,11 @@ final class ConsumerGroupMetricsTest {
             new ConsumerGroupMetrics.Sources(
                     new ConsumerGroupViews() {
                         @Override
+                        public long deletedWithoutGroup(int topicId) {
+                            return 0;
+                        }
+
+                        @Override
                         public List<String> groups() {
                             return List.copyOf(names);
                         }

@@ -61,8 +61,8 @@ class AttemptMutantsTest {
                 new Mutant(
                         "a letter is added whatever became of its cause",
                         "state/release/ConditionalEnqueueApplier.java",
-                        "if (!progress.ackLeased(release.cause().movedMessage().orElseThrow(), entryTimeMillis)) {",
-                        "if (!progress.ackLeased(release.cause().movedMessage().orElseThrow(), entryTimeMillis) && topic.isEmpty()) {",
+                        "if (!progress.ackLeased(release.cause().movedMessage().orElseThrow())) {",
+                        "if (!progress.ackLeased(release.cause().movedMessage().orElseThrow()) && topic.isEmpty()) {",
                         "state.release.ConditionalEnqueueApplierTest.aLetterIsAddedAndItsMessageAcknowledgedOnce"),
                 new Mutant(
                         "what is made of a message is stored although somebody else has it",
@@ -73,7 +73,7 @@ class AttemptMutantsTest {
                 new Mutant(
                         "a message comes again although what is made of it is stored",
                         "state/release/ConditionalEnqueueApplier.java",
-                        "together.settled().forEach(settled -> progress.ackLeased(settled, entryTimeMillis));",
+                        "together.settled().forEach(settled -> progress.ackLeased(settled));",
                         "",
                         "state.release.ConditionalEnqueueApplierTest.messagesThatBelongTogetherAreAllStoredOrNone"),
                 new Mutant(

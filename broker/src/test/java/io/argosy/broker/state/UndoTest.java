@@ -566,6 +566,32 @@ final class UndoTest {
     }
 
     @Test
+    void expiredMessagesDoNotReturnWithALongerRetention() {
+        leader.commit(new RaiseFeatureLevel(NOW, Feature.DELETION_COUNTS.level()));
+        atOnceEndsTheHour();
+        keepFor(DAYS, 700);
+        restart();
+        assertThat(messages(ORDERS)).isZero();
+        assertThat(messagesAfterTrim(710)).isZero();
+
+        keepFor(DAYS.plusDays(1), 720);
+        assertThat(messagesAfterTrim(730)).isZero();
+    }
+
+    @Test
+    void aShorterRetentionDeletesNothingBeforeTheNextTrim() {
+        leader.commit(new RaiseFeatureLevel(NOW, Feature.DELETION_COUNTS.level()));
+        leader.commit(batch(ORDERS, 5));
+        assertThat(messagesAfterTrim(600)).isEqualTo(5);
+        leader.commit(new ConfigureTopic(
+                NOW + 601 * MINUTE, "orders", retentionSettings(Optional.empty(), Optional.of(Duration.ofHours(1)))));
+        restart();
+
+        assertThat(messages(ORDERS)).isEqualTo(5);
+        assertThat(messagesAfterTrim(602)).isZero();
+    }
+
+    @Test
     void aBrokerGroupThatCopiesAShorterRetentionHasAnHourOfItsOwn() {
         LeaderFixture other = new LeaderFixture(new InMemoryStateStore());
         other.commit(new CreateTopic(NOW, "orders", 1, DAYS));

@@ -504,8 +504,6 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                 }
                 leftOut(opened, slice, offset, slice.first() + slice.count(), undone);
             }
-            // Retention has deleted some of these messages. Drop them only now, when they are no longer marked as in
-            // flight, so that the statistics count them as deleted unread.
             if (min > slice.first()) {
                 lost = true;
                 opened.subscription.held.dropBelow(queueId, min);

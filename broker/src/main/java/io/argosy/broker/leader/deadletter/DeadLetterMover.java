@@ -93,17 +93,14 @@ public final class DeadLetterMover {
             return this == BACK || this == BACK_TO_GROUP;
         }
 
-        /**
-         * Returns whether an operator requested the move. Such a move fails if another request has already acknowledged
-         * or moved the message.
-         */
+        /** Returns whether an operator requested the move. */
         boolean isManual() {
             return this == BY_OPERATOR || isRedrive();
         }
     }
 
     /**
-     * The error text for an operator's attempt to move a message that another request has just changed, or that
+     * The error text for an attempt to move a message that another request has just changed, or that
      * retention has deleted. It is passed to {@link MoveRequest#onDone}.
      */
     static final String CONFLICT = "another request changed this message concurrently";
@@ -184,7 +181,9 @@ public final class DeadLetterMover {
      */
     private void finish(MoveRequest dead, String problem) {
         inFlight--;
-        if (dead.mode != MoveMode.THERE || problem.isEmpty() || dead.active.closed()) {
+        if (dead.mode == MoveMode.THERE && problem.equals(CONFLICT)) {
+            dead.onDone.accept(""); // Nothing is left to retry.
+        } else if (dead.mode != MoveMode.THERE || problem.isEmpty() || dead.active.closed()) {
             dead.onDone.accept(problem);
         } else {
             long nowNanos = leases.loop().nanoTime();
@@ -313,7 +312,9 @@ public final class DeadLetterMover {
         update(dead, held -> held.skip(dead.queue.queueId(), dead.offset));
         finish(
                 dead,
-                dead.mode.isManual() ? "the message was redriven to another consumer group; this group skips it" : "");
+                dead.mode.isManual()
+                        ? "the message was redriven to another consumer group; this group skips it"
+                        : CONFLICT);
     }
 
     /**
@@ -323,7 +324,7 @@ public final class DeadLetterMover {
     private void deleted(MoveRequest dead) {
         int queueId = dead.queue.queueId();
         update(dead, held -> held.dropBelow(queueId, leases.queueMessages().minOffset(dead.queue.topicId(), queueId)));
-        finish(dead, dead.mode.isManual() ? CONFLICT : "");
+        finish(dead, CONFLICT);
     }
 
     /**
@@ -347,7 +348,7 @@ public final class DeadLetterMover {
         } else {
             update(dead, held -> held.moved(dead.queue.queueId(), dead.offset, dead.lease.nonce()));
         }
-        finish(dead, dead.mode.isManual() && outcome != ConditionalEnqueueApplier.Outcome.DONE ? CONFLICT : "");
+        finish(dead, outcome == ConditionalEnqueueApplier.Outcome.DONE ? "" : CONFLICT);
     }
 
     /**

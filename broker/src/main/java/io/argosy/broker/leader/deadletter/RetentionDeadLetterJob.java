@@ -76,6 +76,7 @@ public final class RetentionDeadLetterJob {
     private EventLoop.Timer timeout = () -> {};
     private boolean finished;
     private int begun;
+    private Optional<String> stopReason = Optional.empty();
 
     private RetentionDeadLetterJob(
             DeadLetterMover deadLetters, Map<GroupQueueKey, Long> deleted, BooleanSupplier full, Runnable then) {
@@ -105,7 +106,15 @@ public final class RetentionDeadLetterJob {
     }
 
     private void outOfTime() {
-        log.warn("log trimming no longer waits for messages to move to the dead-letter queue begun={}", begun);
+        giveUp("moving them takes too long");
+    }
+
+    private void giveUp(String reason) {
+        log.warn(
+                "unacknowledged messages are no longer moved to the dead-letter queue before this trim, because {};"
+                        + " those that it deletes are counted as deleted unread begun={}",
+                reason,
+                begun);
         end();
     }
 
@@ -117,8 +126,14 @@ public final class RetentionDeadLetterJob {
         }
     }
 
+    /** Returns whether more messages may be moved. If not, it records why. */
     private boolean mayContinue() {
-        return !finished && begun < MOVES_MAX && !full.getAsBoolean();
+        if (begun >= MOVES_MAX) {
+            stopReason = Optional.of("there are too many");
+        } else if (full.getAsBoolean()) {
+            stopReason = Optional.of("the log is full");
+        }
+        return !finished && stopReason.isEmpty();
     }
 
     private void next() {
@@ -127,7 +142,7 @@ public final class RetentionDeadLetterJob {
 
     private void nextGroup() {
         if (groups.isEmpty() || !mayContinue()) {
-            end();
+            stopReason.filter(reason -> !finished).ifPresentOrElse(this::giveUp, this::end);
             return;
         }
         Map.Entry<GroupTopicKey, Map<Integer, Long>> group = groups.removeFirst();
@@ -187,6 +202,10 @@ public final class RetentionDeadLetterJob {
 
         private void scan() {
             scans++;
+            // An earlier trim may have deleted messages that it could not move.
+            deleted.keySet()
+                    .forEach(queueId -> active.subscription.held.dropBelow(
+                            queueId, leases.queueMessages().minOffset(topic.topicId(), queueId)));
             active.subscription.held.expire(leases.clock().millis());
             deleted.forEach((queueId, stays) -> active.subscription
                     .held
@@ -229,7 +248,7 @@ public final class RetentionDeadLetterJob {
             inFlight--;
             if (failure.isEmpty()) {
                 moved++;
-            } else {
+            } else if (!failure.equals(DeadLetterMover.CONFLICT)) {
                 failed++;
                 problem = failure;
             }

@@ -158,7 +158,7 @@ public final class LogRetention {
         this.lastChance = lastChance;
         this.copier = copier;
         this.releaser = new SavedMessageReleaser(
-                proposals, state, lastChance, () -> gate.closed().isPresent(), copier.workers(), clock);
+                proposals, state, lastChance, this::isFullForDeadLetters, copier.workers(), clock);
         this.deletedUnread = deletedUnread;
         this.config = config;
         this.clock = clock;
@@ -414,16 +414,22 @@ public final class LogRetention {
 
     private void propose(long nowMillis, long upToIndex, double share, BooleanSupplier planIsCurrent) {
         proposing = true;
-        // Dead-lettering messages before the trim also uses log space. Stop when the log is full, because the remaining
-        // space is reserved for acknowledgements and the trim itself.
-        lastChance.beforeTrim(
-                attempted.deletedBy(upToIndex, nowMillis), () -> gate.closed().isPresent(), () -> {
-                    if (planIsCurrent.getAsBoolean()) {
-                        trim(nowMillis, upToIndex, share);
-                    } else {
-                        proposing = false;
-                    }
-                });
+        lastChance.beforeTrim(attempted.deletedBy(upToIndex, nowMillis), this::isFullForDeadLetters, () -> {
+            if (planIsCurrent.getAsBoolean()) {
+                trim(nowMillis, upToIndex, share);
+            } else {
+                proposing = false;
+            }
+        });
+    }
+
+    /**
+     * Returns whether dead-lettering before a trim must stop. A flood can fill the log until sends are rejected while the
+     * trim is prepared, so dead letters may use half of the space above that size. The rest is for acknowledgements and
+     * the trim itself.
+     */
+    private boolean isFullForDeadLetters() {
+        return gate.logUsed() >= (1 + config.rejectShare()) / 2;
     }
 
     private void trim(long nowMillis, long upToIndex, double share) {

@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.retention;
 
 import io.argosy.broker.state.group.ConsumerGroupViews.FirstUnreadOffset;
+import io.argosy.broker.state.topic.TopicView;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -14,9 +15,13 @@ final class SlowestOffsets {
     private final long[] offsets;
     private final @Nullable String[] groups;
 
-    SlowestOffsets(int queueCount) {
-        offsets = new long[queueCount];
-        groups = new @Nullable String[queueCount];
+    /** The redrive group of a dead-letter queue, until it is added. So far, it has read nothing. */
+    private Optional<String> absentReader;
+
+    SlowestOffsets(TopicView topic) {
+        offsets = new long[topic.queueCount()];
+        groups = new @Nullable String[topic.queueCount()];
+        absentReader = topic.redriveGroup();
     }
 
     /**
@@ -28,6 +33,7 @@ final class SlowestOffsets {
         if (started.isEmpty()) {
             return;
         }
+        absentReader = absentReader.filter(name -> !name.equals(started.get(0).group()));
         long[] own = new long[offsets.length];
         for (FirstUnreadOffset unread : started) {
             // Queues may have been added to the topic since the caller looked it up.
@@ -44,10 +50,10 @@ final class SlowestOffsets {
     }
 
     long offset(int queueId) {
-        return offsets[queueId];
+        return absentReader.isPresent() ? 0 : offsets[queueId];
     }
 
     Optional<String> group(int queueId) {
-        return Optional.ofNullable(groups[queueId]);
+        return Optional.ofNullable(groups[queueId]).map(absentReader::orElse);
     }
 }

@@ -28,8 +28,8 @@ import java.util.stream.Stream;
  * <p>A message is <i>unread</i> if it is at or after the first unacknowledged offset of the slowest consumer group in
  * its queue. A consumer group that reads the topic but has not started a queue counts from the start of that queue.
  * Deleted and expired consumer groups do not count, nor do broadcast consumers, which keep their offsets themselves. In
- * a topic without a consumer group, every message is unread. A dead-letter queue is such a topic until it is redriven,
- * because a redrive reads it as a consumer group.
+ * a topic without a consumer group, every message is unread. A dead-letter message is unread until it is redriven,
+ * even if other consumer groups have read it ({@link TopicView#redriveGroup}).
  */
 public final class TopicBacklogs {
 
@@ -71,7 +71,7 @@ public final class TopicBacklogs {
 
     /** Measures one topic now. This visits every consumer group, so use {@link #all} for many topics. */
     public TopicBacklog of(TopicView topic) {
-        SlowestOffsets slowest = new SlowestOffsets(topic.queueCount());
+        SlowestOffsets slowest = new SlowestOffsets(topic);
         groups.unread(topic.topicId()).stream()
                 .filter(unread -> !expired.test(unread.group()))
                 .collect(Collectors.groupingBy(FirstUnreadOffset::group, TreeMap::new, Collectors.toList()))
@@ -87,7 +87,7 @@ public final class TopicBacklogs {
         Stream.concat(topics.all().stream(), topics.deleted()).forEach(topic -> byId.put(topic.topicId(), topic));
         meters.keySet().retainAll(byId.keySet());
         Map<Integer, SlowestOffsets> slowest = new HashMap<>();
-        byId.forEach((topicId, topic) -> slowest.put(topicId, new SlowestOffsets(topic.queueCount())));
+        byId.forEach((topicId, topic) -> slowest.put(topicId, new SlowestOffsets(topic)));
         for (String group : groups.groups()) {
             if (!expired.test(group)) {
                 groups.unreadByTopic(group).forEach((topicId, started) -> {

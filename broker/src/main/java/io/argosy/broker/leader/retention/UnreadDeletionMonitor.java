@@ -1,7 +1,6 @@
 package io.argosy.broker.leader.retention;
 
 import io.argosy.broker.state.group.ConsumerGroupViews;
-import io.argosy.broker.state.queue.QueueOffsetRanges;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.ResourceNames;
@@ -20,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports messages that were deleted unread, in admin responses and as warnings on the leader. It counts them per
- * consumer group, and per topic where no consumer group has started to read. Consumers get no error: they continue with the next retained message.
+ * Reports messages that were deleted unread, in admin responses and as warnings on the leader. The counts are
+ * in the replicated state. Consumers get no error: they continue with the next retained message.
  */
 public final class UnreadDeletionMonitor {
 
@@ -42,7 +41,7 @@ public final class UnreadDeletionMonitor {
     static final long WARN_NANOS = TimeUnit.HOURS.toNanos(1);
 
     /**
-     * The number of a topic's messages that were deleted before a consumer group read them, as known to this replica.
+     * The number of a topic's messages that were deleted before a consumer group read them.
      */
     public record Loss(String group, TopicView topic, long messages) {}
 
@@ -60,7 +59,6 @@ public final class UnreadDeletionMonitor {
     private volatile List<TopicLoss> topicLosses = List.of();
 
     // Confined to the scanning thread.
-    private final TopicDeletionCounter topicCounter;
     private final Map<Key, Warning> warnings = new HashMap<>();
     private long seenDeletions;
     private long nextScanNanos;
@@ -72,16 +70,11 @@ public final class UnreadDeletionMonitor {
      * @param nanoClock a monotonic clock
      */
     public UnreadDeletionMonitor(
-            ConsumerGroupViews groups,
-            TopicCatalog topics,
-            QueueOffsetRanges queues,
-            LongSupplier deletions,
-            LongSupplier nanoClock) {
+            ConsumerGroupViews groups, TopicCatalog topics, LongSupplier deletions, LongSupplier nanoClock) {
         this.groups = groups;
         this.topics = topics;
         this.deletions = deletions;
         this.nanoClock = nanoClock;
-        this.topicCounter = new TopicDeletionCounter(groups, topics, queues, deletions.getAsLong() != 0);
         this.nextScanNanos = nanoClock.getAsLong();
     }
 
@@ -94,7 +87,7 @@ public final class UnreadDeletionMonitor {
     }
 
     /**
-     * Returns how many messages were deleted from queues that no consumer group had started to read, per topic, as of
+     * Returns how many messages were deleted without a consumer group, per topic, as of
      * the last scan. The largest loss comes first. Callable from any thread.
      */
     public List<TopicLoss> topicLosses() {
@@ -115,7 +108,11 @@ public final class UnreadDeletionMonitor {
             return 0;
         }
         seenDeletions = deletionsNow;
-        topicLosses = topicCounter.update();
+        topicLosses = topics.all().stream()
+                .map(topic -> new TopicLoss(topic, groups.deletedWithoutGroup(topic.topicId())))
+                .filter(loss -> loss.messages() > 0)
+                .sorted(Comparator.comparingLong(TopicLoss::messages).reversed())
+                .toList();
         losses = find();
         long endNanos = nanoClock.getAsLong();
         nextScanNanos = endNanos + Math.min(PAUSE_NANOS_MAX, PAUSE_FACTOR * (endNanos - startNanos));

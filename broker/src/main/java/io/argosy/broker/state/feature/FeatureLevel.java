@@ -8,6 +8,8 @@ import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.raft.LogEntry;
 import java.nio.ByteBuffer;
+import java.util.EnumMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -19,6 +21,7 @@ public final class FeatureLevel implements CommandApplier {
 
     private volatile int current;
     private int stored;
+    private final Map<Feature, Runnable> enableListeners = new EnumMap<>(Feature.class);
 
     /** Loads the persisted state from the store. */
     public FeatureLevel(StateStore store) {
@@ -31,6 +34,11 @@ public final class FeatureLevel implements CommandApplier {
                 .map(value -> ByteBuffer.wrap(value).getInt())
                 .orElse(Feature.LEVEL_FIRST);
         current = stored;
+    }
+
+    /** Sets the action that runs as part of the entry which enables the feature. Call it before any entry is applied. */
+    public void onEnable(Feature feature, Runnable listener) {
+        enableListeners.put(feature, listener);
     }
 
     public int current() {
@@ -72,7 +80,13 @@ public final class FeatureLevel implements CommandApplier {
             throw new IllegalStateException("the broker group is at feature level " + level
                     + ", but this version supports only level " + Feature.LEVEL_SUPPORTED + ": start a newer version");
         }
-        current = Math.max(current, level);
+        int before = current;
+        current = Math.max(before, level);
+        enableListeners.forEach((feature, listener) -> {
+            if (before < feature.level() && isOn(feature)) {
+                listener.run();
+            }
+        });
         return NO_RESULT;
     }
 

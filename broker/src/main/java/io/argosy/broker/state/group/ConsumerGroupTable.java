@@ -1,6 +1,6 @@
 package io.argosy.broker.state.group;
 
-import static io.argosy.broker.state.group.ConsumerProgressStore.LEASE_BLOCK_OFFSETS;
+import static java.util.Comparator.comparingInt;
 import static java.util.Comparator.comparingLong;
 
 import io.argosy.broker.state.command.Command;
@@ -30,7 +30,6 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -69,6 +68,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private final IntPredicate topicExists;
     private final IntPredicate topicShown;
     private final QueueOffsetRanges ends;
+    private final DeletionCounts deletionCounts;
     private final BooleanSupplier ackTimeoutsOn;
     private int lastGroupId;
     /**
@@ -123,11 +123,13 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             IntPredicate topicExists,
             IntPredicate topicShown,
             QueueOffsetRanges ends,
+            DeletionCounts deletionCounts,
             BooleanSupplier ackTimeoutsOn) {
         this.ackTimeoutsOn = ackTimeoutsOn;
         this.topicExists = topicExists;
         this.topicShown = topicShown;
         this.ends = ends;
+        this.deletionCounts = deletionCounts;
         load(store);
     }
 
@@ -170,6 +172,21 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                             .put(queue.queueId(), new AppliedQueue(queue, progress)),
                     group.filters::put);
         }
+        deletionCounts.load(store);
+        groups.forEach((name, group) -> group.topics.keySet().forEach(id -> deletionCounts.loadReader(name, id)));
+        if (!deletionCounts.isReplicated()) {
+            restartDeletionCounts();
+        }
+    }
+
+    /**
+     * Reduces the counts of deleted messages to those that the progress shows, which all replicas agree on. Applier
+     * thread only.
+     */
+    public synchronized void restartDeletionCounts() {
+        deletionCounts.restart();
+        stored().forEach(group -> group.topics.forEach(
+                (topicId, queues) -> deletionCounts.begin(group.stored.groupId(), topicId, queues.keySet())));
     }
 
     @Override
@@ -350,11 +367,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      *
      * @return whether the message was acknowledged
      */
-    public synchronized boolean ackLeased(LeasedMessage settled, long entryTimeMillis) {
+    public synchronized boolean ackLeased(LeasedMessage settled) {
         Group group = groups.get(settled.group());
         Optional<AppliedQueue> queue = leasedQueue(settled);
         if (group != null && queue.isPresent()) {
-            queue.get().apply(new ProgressChange.Acked(settled.offset(), 1), entryTimeMillis, ends);
+            queue.get().apply(new ProgressChange.Acked(settled.offset(), 1));
             group.changes++;
             touched.add(queue.get());
         }
@@ -383,6 +400,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             return;
         }
         handlesFrom = Math.max(handlesFrom, command.handlesFrom());
+        group.topics.keySet().forEach(topicId -> deletionCounts.removeReader(command.name(), topicId));
         if (command.untilMillis() == 0) {
             purge(group);
         } else {
@@ -403,6 +421,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private void purge(Group group) {
         softDeleted.remove(group.stored.groupId());
         group.topics.values().forEach(queues -> touched.removeAll(queues.values()));
+        group.topics.keySet().forEach(topicId -> deletionCounts.remove(group.stored.groupId(), topicId));
         unwritten.remove(group);
         refiltered.remove(group);
         vacated.add(group.stored);
@@ -446,6 +465,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         }
         move(group, new StoredGroup(command.name(), old.groupId(), old.createdMillis(), command.stamp(), settings));
         groups.put(command.name(), group);
+        group.topics.keySet().forEach(topicId -> deletionCounts.addReader(command.name(), topicId));
         group.changes++;
         settingsChanges++;
         return Result.DONE;
@@ -494,12 +514,14 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         Group group = groups.get(command.group());
         if (group != null) {
             forget(group, command.topicId());
+            deletionCounts.removeReader(command.group(), command.topicId());
             forgotten.add(new RemovedTopic(group.stored.groupId(), command.topicId()));
         }
     }
 
     private void forget(Group group, int topicId) {
         Optional.ofNullable(group.topics.remove(topicId)).ifPresent(queues -> touched.removeAll(queues.values()));
+        deletionCounts.remove(group.stored.groupId(), topicId);
         group.filters.remove(topicId);
         group.refiltered.remove(topicId);
     }
@@ -514,12 +536,34 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             // Ignore progress in a topic that no longer exists, because nothing would ever remove it. The leader may
             // have proposed the change before it saw the topic's deletion.
             if (topicExists.test(change.queue().topicId())) {
-                AppliedQueue queue = queue(change.queue());
-                queue.apply(change.change(), entryTimeMillis, ends);
-                named(change.queue().group()).ifPresent(group -> group.changes++);
-                touched.add(queue);
+                apply(change.queue(), change.change());
             }
         }
+    }
+
+    private void apply(GroupQueueKey ref, ProgressChange change) {
+        Group group = groups.get(ref.group());
+        if (group == null) {
+            throw new IllegalStateException("change for a group that its command does not name: " + ref);
+        }
+        int groupId = group.stored.groupId();
+        Map<Integer, AppliedQueue> queues = group.topics.computeIfAbsent(ref.topicId(), topic -> new TreeMap<>());
+        if (queues.isEmpty()) {
+            deletionCounts.addReader(ref.group(), ref.topicId());
+            deletionCounts.begin(groupId, ref.topicId(), Set.of());
+        }
+        AppliedQueue queue = queues.get(ref.queueId());
+        if (queue == null) {
+            queue = new AppliedQueue(new StoredQueue(groupId, ref.topicId(), ref.queueId()), new QueueProgress());
+            queues.put(ref.queueId(), queue);
+            queue.apply(change);
+            deletionCounts.queueStarted(queue.key, queue.progress.firstUnread());
+        } else {
+            deletionCounts.beforeChange(queue.key, queue.progress, change);
+            queue.apply(change);
+        }
+        group.changes++;
+        touched.add(queue);
     }
 
     @Override
@@ -545,6 +589,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         forgotten.forEach(each -> ConsumerProgressStore.deleteTopic(batch, each.groupId, each.topicId));
         forgotten.clear();
         touched.forEach(queue -> queue.persist(batch));
+        deletionCounts.writeTo(batch);
         refiltered.forEach(group -> group.persistFilters(batch));
         refiltered.clear();
         unwritten.clear();
@@ -558,6 +603,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      */
     public synchronized void topicDeleted(int topicId) {
         stored().forEach(group -> forget(group, topicId));
+        deletionCounts.topicDeleted(topicId);
         deletedTopics.add(topicId);
     }
 
@@ -575,7 +621,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                     if (lease.autoRenew() && lease.visibleAtMillis() > untilMillis) {
                         Lease shorter =
                                 lease.isStale() ? lease.visibleAt(untilMillis) : lease.released(false, untilMillis);
-                        queue.apply(new ProgressChange.Leased(offset, 1, shorter), entryTimeMillis, ends);
+                        queue.apply(new ProgressChange.Leased(offset, 1, shorter));
                         touched.add(queue);
                     }
                 });
@@ -624,7 +670,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             if (!lease.clientId().isEmpty()) {
                 Lease ended =
                         lease.isStale() ? lease.visibleAt(entryTimeMillis) : lease.released(false, entryTimeMillis);
-                queue.apply(new ProgressChange.Leased(offset, 1, ended), entryTimeMillis, ends);
+                queue.apply(new ProgressChange.Leased(offset, 1, ended));
                 touched.add(queue);
             }
         });
@@ -697,21 +743,40 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     public Optional<GroupView> group(String name) {
         // Look up the queues' offset ranges outside the lock. The lookup may read the store, and holding the lock
         // meanwhile would block the applier thread.
-        Map<GroupQueueKey, Range> readable = new HashMap<>();
-        firstUnread(name).forEach((queue, unread) -> {
+        Map<GroupQueueKey, Long> unread = firstUnread(name);
+        for (int topicId :
+                unread.keySet().stream().map(GroupQueueKey::topicId).distinct().toList()) {
+            IntStream.range(0, deletionCounts.queueCount(topicId))
+                    .filter(queueId -> ends.maxOffset(topicId, queueId) > 0)
+                    .forEach(queueId -> unread.putIfAbsent(new GroupQueueKey(name, topicId, queueId), 0L));
+        }
+        Map<GroupQueueKey, Range> readable =
+                new TreeMap<>(comparingInt(GroupQueueKey::topicId).thenComparingInt(GroupQueueKey::queueId));
+        unread.forEach((queue, first) -> {
             if (topicShown.test(queue.topicId())) {
-                readable.put(queue, readable(queue, unread));
+                readable.put(queue, readable(queue, first));
             }
         });
         return view(name, readable);
     }
 
-    /** The range of retained offsets that the consumer group may not have read yet. */
+    @Override
+    public long deletedWithoutGroup(int topicId) {
+        // As in group(), look up the offsets outside the lock.
+        List<Long> minOffsets = IntStream.range(0, deletionCounts.queueCount(topicId))
+                .mapToObj(queueId -> ends.minOffset(topicId, queueId))
+                .toList();
+        synchronized (this) {
+            return deletionCounts.ofTopic(topicId, minOffsets);
+        }
+    }
+
+    /** The retained offsets of a queue. If the consumer group has read them all, the first is not looked up, and is 0. */
     private record Range(long first, long end) {}
 
     private Range readable(GroupQueueKey queue, long firstUnread) {
         long end = ends.maxOffset(queue.topicId(), queue.queueId());
-        return new Range(end > firstUnread ? ends.minOffset(queue.topicId(), queue.queueId()) : firstUnread, end);
+        return new Range(end > firstUnread ? ends.minOffset(queue.topicId(), queue.queueId()) : 0, end);
     }
 
     private synchronized Map<GroupQueueKey, Long> firstUnread(String name) {
@@ -729,14 +794,30 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         }
         List<QueueView> queues = new ArrayList<>();
         Map<String, Long> clients = new HashMap<>();
-        group.topics.forEach((topicId, byQueue) -> byQueue.forEach((queueId, queue) -> {
-            Range range = readable.get(new GroupQueueKey(name, topicId, queueId));
-            if (range != null) {
-                queue.progress.leases().values().forEach(lease -> clients.merge(lease.clientId(), 1L, Long::sum));
-                queues.add(queue.view(range));
+        readable.forEach((ref, range) -> {
+            if (group.topics.containsKey(ref.topicId())) {
+                QueueProgress progress = find(ref).map(queue -> queue.progress).orElseGet(QueueProgress::new);
+                progress.leases().values().forEach(lease -> clients.merge(lease.clientId(), 1L, Long::sum));
+                queues.add(
+                        view(new StoredQueue(group.stored.groupId(), ref.topicId(), ref.queueId()), progress, range));
             }
-        }));
+        });
         return Optional.of(new GroupView(name, group.stored.groupId(), group.stored.createdMillis(), queues, clients));
+    }
+
+    private QueueView view(StoredQueue queue, QueueProgress progress, Range readable) {
+        long base = progress.firstUnread();
+        long next = Math.max(base, readable.first);
+        return new QueueView(
+                queue.topicId(),
+                queue.queueId(),
+                base,
+                progress.acked().count(base, Long.MAX_VALUE),
+                progress.leases().size(),
+                Math.max(0, readable.end - next - progress.acked().count(next, Long.MAX_VALUE)),
+                progress.pullOffset(),
+                deletionCounts.of(queue, progress, readable.first),
+                readable.end);
     }
 
     @Override
@@ -819,19 +900,6 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         }
     }
 
-    private AppliedQueue queue(GroupQueueKey ref) {
-        Group group = groups.get(ref.group());
-        if (group == null) {
-            throw new IllegalStateException("change for a group that its command does not name: " + ref);
-        }
-        return group.topics
-                .computeIfAbsent(ref.topicId(), topic -> new TreeMap<>())
-                .computeIfAbsent(
-                        ref.queueId(),
-                        queue -> new AppliedQueue(
-                                new StoredQueue(group.stored.groupId(), ref.topicId(), queue), new QueueProgress()));
-    }
-
     private static final class Group {
 
         StoredGroup stored;
@@ -860,127 +928,6 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                 }
             }
             refiltered.clear();
-        }
-    }
-
-    /**
-     * A consumer group's progress in one queue. It also tracks which store rows hold that progress, and which of them
-     * must be rewritten.
-     */
-    private static final class AppliedQueue {
-
-        /**
-         * The maximum number of obsolete rows of the acknowledgement bitmap that are deleted one by one. Above it, a
-         * RocksDB range deletion is used, which slows reads until the next compaction.
-         */
-        private static final int DELETED_ONE_BY_ONE_MAX = 64;
-
-        private final StoredQueue key;
-        private final QueueProgress progress;
-        private final NavigableSet<Long> storedChunks = new TreeSet<>();
-        private final NavigableSet<Long> storedBlocks = new TreeSet<>();
-        private final Set<Long> dirtyChunks = new TreeSet<>();
-        private final Set<Long> dirtyBlocks = new TreeSet<>();
-
-        /**
-         * The number of messages that the consumer group has had to skip since this process started, because they were
-         * deleted before it read them.
-         */
-        private long passedUnread;
-
-        AppliedQueue(StoredQueue key, QueueProgress progress) {
-            this.key = key;
-            this.progress = progress;
-            progress.leases().keySet().forEach(offset -> storedBlocks.add(blockOf(offset)));
-            progress.acked().chunkNumbers().forEach(storedChunks::add);
-        }
-
-        void apply(ProgressChange change, long nowMillis, QueueOffsetRanges ends) {
-            if (change instanceof ProgressChange.Advanced advanced) {
-                passedUnread += progress.unread(progress.firstUnread(), advanced.offset(), nowMillis);
-            } else if (change instanceof ProgressChange.PullCommitted committed
-                    && progress.pullOffset().isPresent()
-                    && progress.followsCommits()) {
-                long first = ends.minOffset(key.topicId(), key.queueId());
-                passedUnread += progress.unread(progress.firstUnread(), Math.min(first, committed.offset()), nowMillis);
-            }
-            if (change instanceof ProgressChange.OffsetReset) {
-                dirtyChunks.addAll(storedChunks);
-                dirtyBlocks.addAll(storedBlocks);
-            }
-            change.applyTo(progress);
-            if (change instanceof ProgressChange.Acked acked) {
-                long end = acked.first() + acked.count();
-                touch(acked.first(), end, AckedOffsets.CHUNK_OFFSETS, dirtyChunks);
-                // Leases (records of in-flight messages) are stored in one row per block of offsets. An acknowledged
-                // range may cover millions of offsets. So mark a block as changed only if it has a stored row.
-                dirtyBlocks.addAll(storedBlocks.subSet(blockOf(acked.first()), true, blockOf(end), true));
-            } else if (change instanceof ProgressChange.Leased leased) {
-                touch(leased.first(), leased.first() + leased.count(), LEASE_BLOCK_OFFSETS, dirtyBlocks);
-            }
-        }
-
-        QueueView view(Range readable) {
-            long base = progress.firstUnread();
-            long next = Math.max(base, readable.first);
-            return new QueueView(
-                    key.topicId(),
-                    key.queueId(),
-                    base,
-                    progress.acked().count(base, Long.MAX_VALUE),
-                    progress.leases().size(),
-                    Math.max(0, readable.end - next - progress.acked().count(next, Long.MAX_VALUE)),
-                    progress.pullOffset(),
-                    passedUnread + progress.unread(base, next, 0),
-                    readable.end);
-        }
-
-        private static void touch(long first, long end, int size, Set<Long> dirty) {
-            for (long number = first / size; number * size < end; number++) {
-                dirty.add(number);
-            }
-        }
-
-        void persist(StateStore.Batch batch) {
-            long base = progress.base();
-            ConsumerProgressStore.putHead(batch, key, progress);
-            long baseChunk = base / AckedOffsets.CHUNK_OFFSETS;
-            NavigableSet<Long> passed = storedChunks.headSet(baseChunk, false);
-            if (passed.size() > DELETED_ONE_BY_ONE_MAX) {
-                // Many rows of the acknowledgement bitmap are obsolete, so delete them as a range. This happens when an
-                // old message is finally acknowledged after millions of later ones.
-                ConsumerProgressStore.deleteChunksBelow(batch, key, baseChunk);
-                passed.clear();
-            }
-            // Rewrite or delete all stored acknowledgement and lease rows up to the lowest unacknowledged offset.
-            // Include the rows that contain that offset, because it may have advanced into the middle of a row.
-            dirtyChunks.addAll(storedChunks.headSet(baseChunk, true));
-            dirtyBlocks.addAll(storedBlocks.headSet(base / LEASE_BLOCK_OFFSETS, true));
-            for (long number : dirtyChunks) {
-                Optional<long[]> words = progress.acked().chunk(number);
-                if (words.isPresent()) {
-                    ConsumerProgressStore.putChunk(batch, key, number, words.get());
-                    storedChunks.add(number);
-                } else if (storedChunks.remove(number)) {
-                    ConsumerProgressStore.deleteChunk(batch, key, number);
-                }
-            }
-            for (long number : dirtyBlocks) {
-                long first = number * LEASE_BLOCK_OFFSETS;
-                var leases = progress.leases(first, first + LEASE_BLOCK_OFFSETS);
-                if (!leases.isEmpty()) {
-                    ConsumerProgressStore.putLeases(batch, key, number, leases);
-                    storedBlocks.add(number);
-                } else if (storedBlocks.remove(number)) {
-                    ConsumerProgressStore.deleteLeases(batch, key, number);
-                }
-            }
-            dirtyChunks.clear();
-            dirtyBlocks.clear();
-        }
-
-        private static long blockOf(long offset) {
-            return offset / LEASE_BLOCK_OFFSETS;
         }
     }
 }

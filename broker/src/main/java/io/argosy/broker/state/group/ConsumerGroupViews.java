@@ -17,6 +17,12 @@ public interface ConsumerGroupViews {
     Optional<GroupView> group(String name);
 
     /**
+     * Returns how many messages were deleted from a topic while no consumer group read it, or from a dead-letter queue
+     * before its first redrive. May block on the state store.
+     */
+    long deletedWithoutGroup(int topicId);
+
+    /**
      * Returns the settings that are explicitly configured for the consumer group, without defaults. They are empty if
      * the group does not exist.
      */
@@ -26,7 +32,8 @@ public interface ConsumerGroupViews {
      * A snapshot of one consumer group's progress.
      *
      * @param createdMillis when the group was first used, in epoch milliseconds
-     * @param queues the queues in which the group has progress, sorted by topic and queue id
+     * @param queues the queues of the topics that the group reads, sorted by topic and queue id. A queue without
+     *     progress is omitted until it gets its first message
      * @param inFlightByClient the number of delivered but unacknowledged messages, by client id; messages that await
      *     redelivery are counted under the empty id
      */
@@ -50,8 +57,7 @@ public interface ConsumerGroupViews {
      * @param inFlight the number of messages delivered at least once and not acknowledged
      * @param lag the number of retained messages that the group has not acknowledged
      * @param pullOffset the offset committed by a pull consumer
-     * @param deletedUnread the number of messages deleted before the group read them. It covers deleted messages that
-     *     the group has yet to skip, and those that it has skipped since this process started
+     * @param deletedUnread the number of messages deleted before the group acknowledged them; see {@link DeletionCounts}
      * @param end the offset that the queue's next message will get
      */
     record QueueView(

@@ -142,19 +142,17 @@ public final class QueueProgress {
     }
 
     /**
-     * Returns how many messages in the offset range [first, end) are neither acknowledged nor in flight at a consumer.
-     *
-     * @param first an offset of at least {@link #firstUnread}
-     * @param nowMillis the time against which lease expiry is checked
+     * Returns how many messages in the offset range [from, end) are not acknowledged, skipped or committed. Messages in
+     * flight are unread.
      */
-    long unread(long first, long end, long nowMillis) {
+    long unread(long from, long end) {
+        long first = Math.max(from, firstUnread());
         if (first >= end) {
             return 0;
         }
-        long held = leases.subMap(first, true, end, false).values().stream()
-                .filter(lease -> lease.visibleAtMillis() > nowMillis)
-                .count();
-        return end - first - acked.count(first, end) - held;
+        long skipped =
+                leases(first, end).values().stream().filter(Lease::isSkipped).count();
+        return end - first - acked.count(first, end) - skipped;
     }
 
     /** Returns the lowest offset at or above the given one that is neither acknowledged nor leased. */

@@ -8,7 +8,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * A consumer group's progress in a topic, summed over all queues in which it has progress.
+ * A consumer group's progress in a topic, summed over all queues.
  *
  * @param lag the number of retained messages that the group has not acknowledged
  * @param oldestMillis the store time of the oldest such message; empty if there is none

@@ -25,6 +25,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongBinaryOperator;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
@@ -54,6 +55,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     private volatile @Nullable TopicOffsets[] byTopicId = new @Nullable TopicOffsets[16];
     private volatile TrimPoint trim;
+    private volatile ExpiryFloors expiryFloors;
     private final QueueIndexWriteBuffer.Limits bufferLimits;
     private volatile QueueIndexWriteBuffer buffer;
     private final LongAdder appended = new LongAdder();
@@ -72,6 +74,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private TrimPoint sequencedTrim;
 
     private LongPredicate expirySuspended = millis -> false;
+    private BooleanSupplier exactExpiry = () -> false;
 
     private int[] touched = new int[16];
     private int touchedCount;
@@ -97,6 +100,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         this.trim = storedTrim(store, 1);
         this.sequencedTrim = trim;
         this.logBytes = new TopicLogBytes(store);
+        this.expiryFloors = new ExpiryFloors(store);
+        topics.beforeRetentionChange(this::recordExpiryFloor);
         topics.onDelete(this::topicDeleted);
         topics.onGrow(this::topicGrows);
     }
@@ -148,6 +153,14 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      */
     public void suspendExpiryWhile(LongPredicate suspendedAtMillis) {
         expirySuspended = suspendedAtMillis;
+    }
+
+    /**
+     * Sets the test for the expiry rules of feature level 17: a trim expires messages as of its own timestamp, and
+     * {@link ExpiryFloors} are stored. Call this before the first entry is applied.
+     */
+    public void expireExactlyWhen(BooleanSupplier enabled) {
+        exactExpiry = enabled;
     }
 
     // The following methods may be called on any thread.
@@ -218,9 +231,12 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * except for the messages that are saved now, and all messages that are expired at the given time.
      */
     public long minOffsetAfterTrim(int topicId, int queueId, long upToIndex, long timeMillis) {
-        long expiryMillis = expirySuspended.test(timeMillis) ? trim.timeMillis : Math.max(trim.timeMillis, timeMillis);
-        TrimPoint then = new TrimPoint(Math.max(trim.logIndex, upToIndex), expiryMillis, 0);
+        TrimPoint then = new TrimPoint(Math.max(trim.logIndex, upToIndex), expiryMillisAfter(trim, timeMillis), 0);
         return firstLive(topicId, queueId, minOffset(topicId, queueId), maxOffset(topicId, queueId), then);
+    }
+
+    private long expiryMillisAfter(TrimPoint previous, long trimMillis) {
+        return expirySuspended.test(trimMillis) ? previous.timeMillis : Math.max(previous.timeMillis, trimMillis);
     }
 
     @Override
@@ -476,8 +492,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      */
     private long keptSince(int topicId, TrimPoint point) {
         return topics.stored(topicId)
-                .map(topic ->
-                        point.timeMillis - topic.retentionAt(point.timeMillis).toMillis())
+                .map(topic -> expiryFloors.keptSince(topic, point.timeMillis))
                 .orElse(Long.MIN_VALUE);
     }
 
@@ -601,6 +616,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         sweep.begin();
         logBytes.reload(source);
         saved.reload();
+        expiryFloors = new ExpiryFloors(source);
         buffer = storedBuffer(source, topics, bufferLimits, pending);
         TrimPoint stored = storedTrim(source, trim.generation + 1);
         synchronized (this) {
@@ -640,11 +656,25 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         long upTo = trimmable.applyAsLong(sequencedTrim.logIndex, wanted);
         trimListener.trimmed(sequencedTrim.logIndex, upTo, entryTimeMillis);
         logBytes.trim(upTo);
-        long expiryMillis = expirySuspended.test(entryTimeMillis) ? sequencedTrim.timeMillis : entryTimeMillis;
+        // The entry time can be later than the time for which the leader has dead-lettered the unacknowledged messages.
+        long expiryMillis = expiryMillisAfter(
+                sequencedTrim, exactExpiry.getAsBoolean() ? command.timestampMillis() : entryTimeMillis);
         sequencedTrim =
                 new TrimPoint(Math.max(sequencedTrim.logIndex, upTo), expiryMillis, sequencedTrim.generation + 1);
         trimChanged = true;
         return NO_RESULT;
+    }
+
+    /** Ends the batch after a deletion, so that appliers get the same {@link #minOffset} on every replica. */
+    @Override
+    public boolean endsBatch() {
+        return trimChanged;
+    }
+
+    private void recordExpiryFloor(TopicView topic) {
+        if (exactExpiry.getAsBoolean()) {
+            expiryFloors.record(topic, sequencedTrim.timeMillis);
+        }
     }
 
     private OptionalLong nextOffsetOf(int topicId, int queueId) {
@@ -655,6 +685,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     private void topicDeleted(int topicId) {
         saved.topicDeleted(topicId);
+        expiryFloors.topicDeleted(topicId);
         dropOffsets(topicId);
         buffer.topicDeleted(topicId);
         pending.deleteRange(key(topicId, 0, 0), key(topicId + 1, 0, 0));
@@ -674,6 +705,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                             .array());
         }
         logBytes.writeTo(batch);
+        expiryFloors.writeTo(batch);
         sweep.run(store, batch);
     }
 

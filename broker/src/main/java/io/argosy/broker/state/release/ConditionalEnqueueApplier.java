@@ -84,7 +84,7 @@ public record ConditionalEnqueueApplier(
         if (topic.isEmpty() || topic.get().isDeleted()) {
             return Outcome.NO_SUCH_QUEUE;
         }
-        if (!progress.ackLeased(release.cause().movedMessage().orElseThrow(), entryTimeMillis)) {
+        if (!progress.ackLeased(release.cause().movedMessage().orElseThrow())) {
             return Outcome.NO_CAUSE;
         }
         append(topic.get(), batch, 0, batch.count(), entry, entryTimeMillis);
@@ -110,7 +110,7 @@ public record ConditionalEnqueueApplier(
         if (!together.settled().stream().allMatch(progress::hasLease)) {
             return new AtomicSendResult(Outcome.NO_CAUSE, List.of());
         }
-        together.settled().forEach(settled -> progress.ackLeased(settled, entryTimeMillis));
+        together.settled().forEach(progress::ackLeased);
         return new AtomicSendResult(
                 Outcome.DONE, published.storeAtomic(batch, together.targets(), entry, entryTimeMillis));
     }

@@ -44,6 +44,10 @@ public final class BrokerStateMachine implements StateMachine {
     // Only the applier thread uses the following fields.
     private long appliedIndex;
     private long storedTimeMillis;
+    /** How many of the entries that were passed to {@link #apply} are applied in memory. */
+    private int sequenced;
+
+    private boolean batchEnded;
     private final ApplyBatchResults results = new ApplyBatchResults();
     /**
      * The store changes from the latest batch of log entries, until they are written. If the disk is full, they are
@@ -190,7 +194,18 @@ public final class BrokerStateMachine implements StateMachine {
 
     @Override
     public void apply(List<LogEntry> entries) {
-        StateStore.Batch changes = unwritten.orElseGet(() -> changesOf(entries));
+        if (unwritten.isEmpty()) {
+            results.begin(appliedIndex + 1);
+            sequenced = 0;
+        }
+        do {
+            write(unwritten.orElseGet(() -> changesOf(entries)));
+        } while (sequenced < entries.size());
+        addUnflushed(entries.stream().mapToLong(LogEntry::frameBytes).sum());
+        applyListeners.forEach(listener -> listener.accept(entries));
+    }
+
+    private void write(StateStore.Batch changes) {
         unwritten = Optional.of(changes);
         try {
             store.write(changes, appliedIndex);
@@ -201,20 +216,19 @@ public final class BrokerStateMachine implements StateMachine {
         spaceRecovered();
         unwritten = Optional.empty();
         changes.close();
-        addUnflushed(entries.stream().mapToLong(LogEntry::frameBytes).sum());
         for (CommandApplier applier : appliers) {
             applier.visible();
         }
-        applyListeners.forEach(listener -> listener.accept(entries));
     }
 
     /**
-     * Applies the entries in memory and collects the resulting store changes. This runs once per batch of entries, even
-     * if the store write is retried.
+     * Applies the remaining entries in memory, up to one that {@linkplain CommandApplier#endsBatch ends the batch}, and
+     * collects the resulting store changes. This runs once per entry, even if the store write is retried.
      */
     private StateStore.Batch changesOf(List<LogEntry> entries) {
-        results.begin(appliedIndex + 1);
-        for (LogEntry entry : entries) {
+        batchEnded = false;
+        while (sequenced < entries.size() && !batchEnded) {
+            LogEntry entry = entries.get(sequenced++);
             if (entry.index() != appliedIndex + 1) {
                 throw new IllegalStateException(
                         "entry " + entry.index() + " does not follow applied index " + appliedIndex);
@@ -248,7 +262,9 @@ public final class BrokerStateMachine implements StateMachine {
                 throw new IllegalStateException("no applier for " + kind);
             }
             entryTimeMillis = Math.max(entryTimeMillis, Command.timestampMillisOf(payload));
-            return applier.sequence(entry, payload, entryTimeMillis);
+            Object result = applier.sequence(entry, payload, entryTimeMillis);
+            batchEnded = applier.endsBatch();
+            return result;
         } catch (StoreClosedException e) {
             throw e;
         } catch (RuntimeException e) {

@@ -36,6 +36,14 @@ public interface CommandApplier {
     Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis);
 
     /**
+     * Returns whether the entry that this applier has just applied must be written and made visible before the next
+     * entry is applied, because appliers read its effects from the store.
+     */
+    default boolean endsBatch() {
+        return false;
+    }
+
+    /**
      * Adds the in-memory changes to the store's write batch. Called once per batch of log entries, after
      * {@link #sequence} has been called for each of them.
      */

@@ -92,6 +92,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     private final List<Consumer<Change>> listeners = new CopyOnWriteArrayList<>();
     private final List<IntConsumer> deleteListeners = new CopyOnWriteArrayList<>();
     private final List<Consumer<TopicView>> growListeners = new CopyOnWriteArrayList<>();
+    private final List<Consumer<TopicView>> retentionListeners = new CopyOnWriteArrayList<>();
     private final List<SpreadListener> spreadListeners = new CopyOnWriteArrayList<>();
     private final List<RestoreListener> restoreListeners = new CopyOnWriteArrayList<>();
 
@@ -275,6 +276,11 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
      */
     public void onGrow(Consumer<TopicView> listener) {
         growListeners.add(listener);
+    }
+
+    /** Registers a listener that gets a topic on the applier thread, just before its retention period is set. */
+    public void beforeRetentionChange(Consumer<TopicView> listener) {
+        retentionListeners.add(listener);
     }
 
     /** A listener that is notified when a topic that other broker groups already host is added to this broker group. */
@@ -507,6 +513,9 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
             // Let other parts of the state machine, such as the queue index, prepare for the new queues before readers
             // see them.
             growListeners.forEach(listener -> listener.accept(after));
+        }
+        if (settings.retention().isPresent()) {
+            retentionListeners.forEach(listener -> listener.accept(before));
         }
         put(after);
         settingsChanges.incrementAndGet();

@@ -7,6 +7,7 @@ import io.argosy.broker.state.command.TopicReserve;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.wire.batch.MessageGroupPartitioner;
+import io.argosy.wire.name.ResourceNames;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -79,6 +80,16 @@ public record TopicView(
         return untilMillis != 0 && wanted.compareTo(counts) < 0
                 ? new RetentionGracePeriod(untilMillis, counts)
                 : RetentionGracePeriod.NONE;
+    }
+
+    /**
+     * Returns the internal consumer group that redrives this topic; empty unless the topic is a dead-letter queue. It
+     * counts as a reader even before the first redrive creates it.
+     */
+    public Optional<String> redriveGroup() {
+        return ResourceNames.isDlqTopic(name)
+                ? Optional.of(ResourceNames.REDRIVE_PREFIX + name.substring(ResourceNames.DEAD_LETTER_PREFIX.length()))
+                : Optional.empty();
     }
 
     public boolean isDeleted() {

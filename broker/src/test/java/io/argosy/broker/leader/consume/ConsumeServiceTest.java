@@ -900,8 +900,8 @@ class ConsumeServiceTest {
         f.pass(100);
         assertThat(f.progress(0).base()).isEqualTo(6);
         assertThat(f.applied.group("g").orElseThrow().queues().get(0).deletedUnread())
-                .as("but for the one that a client has in hand")
-                .isEqualTo(5);
+                .as("including the message in flight")
+                .isEqualTo(6);
     }
 
     @Test

@@ -21,6 +21,7 @@ import io.argosy.broker.leader.session.ClientLiveness;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.ConsumerGroupTable;
+import io.argosy.broker.state.group.DeletionCounts;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.MapStore;
 import io.argosy.broker.state.group.QueueProgress;
@@ -28,6 +29,7 @@ import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.store.CommandApplier;
 import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.RenewLeasesRequest;
 import io.argosy.proto.v1.RenewLeasesResponse;
@@ -123,7 +125,13 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     ConsumingFixture(ConsumeConfig config, LeaderMemoryBudget memory) {
         this.config = config;
         this.memory = memory;
-        applied = new ConsumerGroupTable(store, topicId -> topicExists, topicId -> true, this, () -> ackTimeouts);
+        applied = new ConsumerGroupTable(
+                store,
+                topicId -> topicExists,
+                topicId -> true,
+                this,
+                new DeletionCounts(new TopicTable(store), this, () -> true),
+                () -> ackTimeouts);
         raft = new LogOfOne(store, applied);
         consuming = create();
         loop.settle();
@@ -161,7 +169,13 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     void restart() {
         raft.lead(raft.view().term(), false);
         loop.settle();
-        applied = new ConsumerGroupTable(store, topicId -> topicExists, topicId -> true, this, () -> ackTimeouts);
+        applied = new ConsumerGroupTable(
+                store,
+                topicId -> topicExists,
+                topicId -> true,
+                this,
+                new DeletionCounts(new TopicTable(store), this, () -> true),
+                () -> ackTimeouts);
         raft.applier(applied);
         raft.lead(raft.view().term() + 1, true);
         consuming = create();

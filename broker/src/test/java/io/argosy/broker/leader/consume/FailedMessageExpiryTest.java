@@ -2,7 +2,12 @@ package io.argosy.broker.leader.consume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
+import io.argosy.broker.leader.deadletter.RetentionDeadLetterJob;
 import io.argosy.broker.leader.retention.LogCapacity;
 import io.argosy.broker.leader.retention.LogRetention;
 import io.argosy.broker.leader.retention.RetentionConfig;
@@ -21,6 +26,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /** What becomes of messages that a group has failed on when the log needs their room, or their time is over. */
 class FailedMessageExpiryTest extends ConsumersOfAGroup {
@@ -37,8 +43,7 @@ class FailedMessageExpiryTest extends ConsumersOfAGroup {
                 leader.state,
                 leader.proposals,
                 leader.reserves(LogCapacity.fixed(LOG_BYTES_MAX), group -> false),
-                new UnreadDeletionMonitor(
-                        leader.progress, leader.topics, leader.queues, leader.queues::trims, loop::nanoTime),
+                new UnreadDeletionMonitor(leader.progress, leader.topics, leader.queues::trims, loop::nanoTime),
                 consuming::expire,
                 leader.copier(),
                 RetentionConfig.of(LogCapacity.fixed(LOG_BYTES_MAX), 10 * FILLER_BYTES),
@@ -267,22 +272,81 @@ class FailedMessageExpiryTest extends ConsumersOfAGroup {
         assertThat(letterIds()).containsExactlyInAnyOrder("M0", "M1");
     }
 
-    @Test
-    void aLogThatRefusesMessagesTakesNoLettersEither() {
-        publish(2);
-        receive(false);
-        pass(11);
+    private void floodTo(int percent) {
         fill();
         int topicId = leader.topics.topic("filler").orElseThrow().topicId();
-        int bytes = LOG_BYTES_MAX / 5;
+        int bytes = (int) (LOG_BYTES_MAX / 100L * percent - leader.raft.status().logBytes());
         leader.commit(new PublishBatch.Builder(topicId, 0, loop.millis(), ClientHash.NONE, 1, bytes)
                 .add(ByteBuffer.allocate(bytes), 0, bytes, 0)
                 .build());
+    }
+
+    @Test
+    void messagesAreDeadLetteredAlthoughAFloodHasStoppedSends() {
+        publish(2);
+        receive(false);
+        pass(11);
+        floodTo(91);
 
         check();
 
+        assertThat(retention.gate().closed()).isPresent();
         assertThat(deletedBelow()).isEqualTo(2);
+        assertThat(letterIds()).containsExactlyInAnyOrder("M0", "M1");
+    }
+
+    @Test
+    void messagesThatAFullLogCannotDeadLetterAreReportedAsLostAndNeverAsMoved() {
+        publish(2);
+        receive(false);
+        pass(11);
+        floodTo(96);
+        Logger logger = (Logger) LoggerFactory.getLogger(RetentionDeadLetterJob.class);
+        ListAppender<ILoggingEvent> logged = new ListAppender<>();
+        logged.start();
+        logger.addAppender(logged);
+        logger.setLevel(Level.INFO);
+        try {
+            check();
+            assertThat(deletedBelow()).isEqualTo(2);
+            check();
+            check();
+            fill();
+            check(); // This trim finds the leases of the deleted messages.
+            pass(1);
+        } finally {
+            logger.setLevel(null);
+            logger.detachAppender(logged);
+        }
+
         assertThat(letters()).isEmpty();
+        assertThat(logged.list)
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .singleElement()
+                .asString()
+                .contains("the log is full");
+        assertThat(leader.progress.group("g").orElseThrow().queues())
+                .singleElement()
+                .satisfies(queue -> assertThat(queue.inFlight()).isZero())
+                .satisfies(queue -> assertThat(queue.deletedUnread()).isEqualTo(2));
+    }
+
+    @Test
+    void aMessageThatExpiresWhileATrimIsPreparedWaitsForTheNextTrim() {
+        leader.commit(new RaiseFeatureLevel(loop.millis(), Feature.LEVEL_SUPPORTED));
+        leader.commit(new CreateTopic(loop.millis(), "orders", 2, Duration.ofHours(1)));
+        publish(1);
+        receive(false);
+        pass(3595);
+        leader.commit(new CreateTopic(loop.millis() + 10_000, "archive", 1, Duration.ofDays(3)));
+
+        check();
+        assertThat(deletedBelow()).isZero();
+
+        pass(600);
+        check();
+        assertThat(deletedBelow()).isOne();
+        assertThat(letterIds()).containsExactly("M0");
     }
 
     @Test

@@ -54,7 +54,7 @@ class LogRetentionTest {
 
     private final AtomicLong nanos = new AtomicLong();
     private final UnreadDeletionMonitor deletedUnread =
-            new UnreadDeletionMonitor(leader.progress, leader.topics, leader.queues, leader.queues::trims, nanos::get);
+            new UnreadDeletionMonitor(leader.progress, leader.topics, leader.queues::trims, nanos::get);
 
     private final Set<String> expired = new HashSet<>();
 

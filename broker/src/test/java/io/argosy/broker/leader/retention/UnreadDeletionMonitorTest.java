@@ -24,19 +24,20 @@ import org.junit.jupiter.api.Test;
 class UnreadDeletionMonitorTest {
 
     private static final int ORDERS = 1;
+    private static final int INVOICES = 2;
 
     private final AtomicLong nanos = new AtomicLong();
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final UnreadDeletionMonitor monitor = monitor(nanos::get);
 
     private UnreadDeletionMonitor monitor(LongSupplier nanoClock) {
-        return new UnreadDeletionMonitor(
-                leader.progress, leader.topics, leader.queues, leader.queues::trims, nanoClock);
+        return new UnreadDeletionMonitor(leader.progress, leader.topics, leader.queues::trims, nanoClock);
     }
 
     @BeforeEach
     void createTopic() {
-        leader.commit(new CreateTopic(leader.nowMillis.get(), "orders", 2, Duration.ofDays(3)));
+        leader.commit(new CreateTopic(leader.nowMillis.get(), "orders", 1, Duration.ofDays(3)));
+        leader.commit(new CreateTopic(leader.nowMillis.get(), "invoices", 1, Duration.ofDays(3)));
     }
 
     private void startReading(String group, int queueId) {
@@ -47,11 +48,11 @@ class UnreadDeletionMonitorTest {
                 List.of(new QueueChange(queue, new ProgressChange.Opened(leader.queues.minOffset(ORDERS, queueId))))));
     }
 
-    private void publishAndDelete(int queueId, int messages) {
+    private void publishAndDelete(int topicId, int messages) {
         long lastIndex = 0;
         for (int i = 0; i < messages; i++) {
-            lastIndex = leader.commit(
-                    new PublishBatch.Builder(ORDERS, queueId, leader.nowMillis.get(), ClientHash.NONE, 1, 8)
+            lastIndex =
+                    leader.commit(new PublishBatch.Builder(topicId, 0, leader.nowMillis.get(), ClientHash.NONE, 1, 8)
                             .add(ByteBuffer.allocate(8), 0, 8, 0)
                             .build());
         }
@@ -65,28 +66,28 @@ class UnreadDeletionMonitorTest {
 
         int warnings = 0;
         for (int minute = 0; minute < 150; minute++) {
-            publishAndDelete(0, 2);
-            publishAndDelete(1, 1);
+            publishAndDelete(ORDERS, 2);
+            publishAndDelete(INVOICES, 1);
             warnings += monitor.scan(true);
             nanos.addAndGet(Duration.ofMinutes(1).toNanos());
         }
 
         assertThat(warnings)
-                .as("three for the consumer group, and three for the queue without one")
+                .as("three for the consumer group, and three for the topic without one")
                 .isEqualTo(6);
         assertThat(monitor.losses())
                 .extracting(UnreadDeletionMonitor.Loss::group, UnreadDeletionMonitor.Loss::messages)
                 .containsExactly(tuple("slow", 300L));
         assertThat(monitor.topicLosses())
                 .extracting(loss -> loss.topic().name(), TopicLoss::messages)
-                .containsExactly(tuple("orders", 150L));
+                .containsExactly(tuple("invoices", 150L));
     }
 
     @Test
     void aFollowerCountsButDoesNotWarn() {
         startReading("slow", 0);
-        publishAndDelete(0, 10);
-        publishAndDelete(1, 10);
+        publishAndDelete(ORDERS, 10);
+        publishAndDelete(INVOICES, 10);
 
         assertThat(monitor.scan(false)).isZero();
         assertThat(monitor.losses()).hasSize(1);
@@ -95,10 +96,10 @@ class UnreadDeletionMonitorTest {
 
     @Test
     void theCountOfATopicRemainsWhenAConsumerGroupStartsLater() {
-        publishAndDelete(0, 100);
+        publishAndDelete(ORDERS, 100);
         monitor.scan(true);
         startReading("late", 0);
-        publishAndDelete(0, 7);
+        publishAndDelete(ORDERS, 7);
         monitor.scan(true);
 
         assertThat(monitor.topicLosses()).extracting(TopicLoss::messages).containsExactly(100L);
@@ -108,13 +109,14 @@ class UnreadDeletionMonitorTest {
     }
 
     @Test
-    void aRestartedReplicaCountsOnlyNewDeletionsOfATopic() {
-        publishAndDelete(0, 100);
+    void belowLevel17ARestartedReplicaCountsOnlyNewDeletionsOfATopic() {
+        publishAndDelete(ORDERS, 100);
+        leader.progress.reload(leader.store);
         UnreadDeletionMonitor restarted = monitor(nanos::get);
         restarted.scan(true);
         assertThat(restarted.topicLosses()).isEmpty();
 
-        publishAndDelete(0, 3);
+        publishAndDelete(ORDERS, 3);
         restarted.scan(true);
 
         assertThat(restarted.topicLosses()).extracting(TopicLoss::messages).containsExactly(3L);
@@ -124,9 +126,9 @@ class UnreadDeletionMonitorTest {
     void aSlowScanIsRepeatedOnlyAfterAPause() {
         UnreadDeletionMonitor slow =
                 monitor(() -> nanos.addAndGet(Duration.ofMillis(100).toNanos()));
-        publishAndDelete(0, 1);
+        publishAndDelete(ORDERS, 1);
         slow.scan(true);
-        publishAndDelete(0, 1);
+        publishAndDelete(ORDERS, 1);
 
         slow.scan(true);
         assertThat(slow.topicLosses()).extracting(TopicLoss::messages).containsExactly(1L);

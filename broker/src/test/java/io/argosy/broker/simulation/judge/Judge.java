@@ -24,6 +24,7 @@ public final class Judge {
     private final Readers readers = new Readers(sends);
     private final BackupChecker backup = new BackupChecker();
     private final ReserveChecker reserves = new ReserveChecker(readers);
+    private final DeletionChecker deletions = new DeletionChecker(sends, readers);
     private final List<Line> story = new ArrayList<>();
     private final Set<String> shortened = new HashSet<>();
     private long now;
@@ -265,6 +266,7 @@ public final class Judge {
 
     public void acknowledges(String reader, String id, String handle) {
         tell(reader + " acknowledges " + id, reader, id);
+        deletions.mayBeDone(readers.groupOf(reader), id);
         readers.acknowledges(now, reader, id, handle);
     }
 
@@ -318,6 +320,7 @@ public final class Judge {
     public void becomesLetter(String group, String id, boolean expired) {
         tell(id + " is a dead letter of " + group + (expired ? ", because it is about to be deleted" : ""), id);
         lastLetterMillis = now;
+        deletions.mayBeDone(group, id);
         if (expired) {
             sends.of(id).place.ifPresent(at -> reserves.expires(now, at.topic(), at.queue(), at.offset()));
         }
@@ -396,12 +399,18 @@ public final class Judge {
      */
     public void trimmed(String topic, int queue, long offset, long keptSinceMillis) {
         tell(topic + "/" + queue + " begins at " + offset);
+        deletions.deleted(topic, queue, offset);
         readers.trimmed(
                 new Place(topic, queue, offset, now).queueName(),
                 offset,
                 keptSinceMillis,
                 shortened.contains(topic) ? Rule.SHORTENED : Rule.KEPT);
         reserves.deleted(now, topic, queue, offset);
+    }
+
+    /** The replicas that have applied the whole log report how many messages were deleted unread. */
+    public void counted(String topic, List<DeletionChecker.Counts> ofReplicas) {
+        deletions.counted(now, topic, ofReplicas);
     }
 
     // ---- the end

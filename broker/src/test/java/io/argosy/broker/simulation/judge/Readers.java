@@ -1043,13 +1043,29 @@ final class Readers implements ReserveChecker.Consumption {
         return !reading.isEmpty()
                 && !pulledTopics.contains(message.topic())
                 && isCurrentCopy(sends.of(message.id()), message)
-                && reading.stream().allMatch(group -> {
-                    Course course = group.course(message.id());
-                    return !group.soughtMillis.containsKey(message.topic())
-                            && (course.letter
-                                    ? course.letterMillis < sinceMillis
-                                    : course.done == Done.YES && course.doneMillis < sinceMillis);
-                });
+                && reading.stream().allMatch(group -> isReadSince(group, sends.of(message.id()), sinceMillis));
+    }
+
+    /** Returns whether the consumer group has certainly finished the message before the given time. */
+    boolean isReadSince(String group, Fate fate, long sinceMillis) {
+        return isReadSince(group(group), fate, sinceMillis);
+    }
+
+    private static boolean isReadSince(Group group, Fate fate, long sinceMillis) {
+        Course course = group.course(fate.sent.id());
+        return !group.soughtMillis.containsKey(fate.sent.topic())
+                && (course.letter
+                        ? course.letterMillis < sinceMillis
+                        : course.done == Done.YES && course.doneMillis < sinceMillis);
+    }
+
+    /** Returns whether the consumer group must still get the message, and was not reset since the given time. */
+    boolean isAwaitedSince(String group, Fate fate, long sinceMillis) {
+        return group(group).movedMillis < sinceMillis && mustComeFirst(group(group), fate);
+    }
+
+    String groupOf(String reader) {
+        return reader(reader).group;
     }
 
     /** Returns the consumer groups that have had a consumer of the topic. */

@@ -64,6 +64,9 @@ public enum Rule {
     SAVED(
             "concepts/retention.md#when-messages-are-deleted",
             "Every replica serves all retained messages, including saved ones, with their offsets."),
+    COUNTED(
+            "concepts/retention.md#messages-deleted-unread",
+            "For every consumer group, a message is acknowledged, skipped, dead-lettered, still stored, or counted as deleted."),
     NOT_BLOCKED(
             "concepts/retention.md#when-messages-are-deleted",
             "A stalled consumer group on a topic with a reserve stops the sends to no other topic."),

@@ -66,6 +66,14 @@ class RulesTest {
                 judge.at(60_000).acknowledges("C1", "m1", "h1");
                 judge.acknowledged("C1", "m1", "h1", false);
             }),
+            Map.entry(Rule.COUNTED, judge -> {
+                var nothing = List.of(new DeletionChecker.Counts(0, Map.of("g", Map.of(0, 0L))));
+                consumer(judge, "C1");
+                stored(judge, "m1", "", 0);
+                judge.at(2_000).counted("t", nothing);
+                judge.trimmed("t", 0, 1, Long.MAX_VALUE);
+                judge.counted("t", nothing);
+            }),
             Map.entry(Rule.UNDELETED, judge -> {
                 stored(judge, "m1", "", 0);
                 judge.deletes("t");

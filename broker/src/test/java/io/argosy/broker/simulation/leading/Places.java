@@ -2,6 +2,10 @@ package io.argosy.broker.simulation.leading;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.log.MessageLog;
+import io.argosy.broker.simulation.judge.DeletionChecker;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.group.ConsumerGroupTable;
+import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.queue.StoredMessage;
@@ -13,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Tells the judge where messages stand, as soon as the first replica knows. */
@@ -144,16 +149,49 @@ final class Places {
                     }
                 }
             }
-            if (world.plan().logBytesMax() < Integer.MAX_VALUE
-                    && lookedAtIndex == world.group().lastIndex()
-                    && world.time().millis() >= readMillis + READ_INTERVAL_MILLIS) {
-                readMillis = world.time().millis();
-                world.group().machines().stream()
-                        .flatMap(machine -> machine.life().stream())
-                        .filter(replica -> replica.log().appliedIndex() == lookedAtIndex)
-                        .forEach(this::readEverything);
+            if (lookedAtIndex == world.group().lastIndex()) {
+                lookAtReplicas(life);
             }
         });
+    }
+
+    /** Checks the replicas that have applied the whole log, as the leader has. */
+    private void lookAtReplicas(Life leader) {
+        List<Life> replicas = world.group().machines().stream()
+                .flatMap(machine -> machine.life().stream())
+                .filter(replica -> replica.log().appliedIndex() == lookedAtIndex)
+                .toList();
+        if (world.plan().logBytesMax() < Integer.MAX_VALUE
+                && world.time().millis() >= readMillis + READ_INTERVAL_MILLIS) {
+            readMillis = world.time().millis();
+            replicas.forEach(this::readEverything);
+        }
+        if (leader.state().features().isOn(Feature.DELETION_COUNTS)) {
+            List<Life> counting = leader.state().queues().trims() == 0 ? List.of(leader) : replicas;
+            for (TopicView topic : leader.state().topics().all()) {
+                if (!topic.name().equals(Flood.TOPIC)) {
+                    world.judge()
+                            .counted(
+                                    topic.name(),
+                                    counting.stream()
+                                            .map(replica -> counts(replica, topic))
+                                            .toList());
+                }
+            }
+        }
+    }
+
+    private static DeletionChecker.Counts counts(Life replica, TopicView topic) {
+        ConsumerGroupTable progress = replica.state().progress();
+        Map<String, Map<Integer, Long>> byGroup = new TreeMap<>();
+        for (var reader : progress.readers(topic.topicId())) {
+            byGroup.put(
+                    reader.group(),
+                    progress.group(reader.group()).orElseThrow().queues().stream()
+                            .filter(queue -> queue.topicId() == topic.topicId())
+                            .collect(Collectors.toMap(QueueView::queueId, QueueView::deletedUnread)));
+        }
+        return new DeletionChecker.Counts(progress.deletedWithoutGroup(topic.topicId()), byGroup);
     }
 
     /** Reads all queues on a replica, because clients notice a missing message only while that replica leads. */

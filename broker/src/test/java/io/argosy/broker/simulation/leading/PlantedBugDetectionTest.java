@@ -451,6 +451,20 @@ class PlantedBugDetectionTest {
                         "",
                         44),
                 new Fault(
+                        Rule.COUNTED,
+                        "a count is lost when the consumer group passes the deleted messages",
+                        "state/group/DeletionCounts.java",
+                        "if (!delivered) {",
+                        "if (!delivered && !(change instanceof ProgressChange.Advanced)) {",
+                        6),
+                new Fault(
+                        Rule.COUNTED,
+                        "a restart or a snapshot loses the counts",
+                        "state/group/DeletionCounts.java",
+                        "writes.drainTo(batch);",
+                        "writes.clear();",
+                        6),
+                new Fault(
                         Rule.NOT_BLOCKED,
                         "a topic with a reserve blocks the trim instead of being saved",
                         "leader/retention/ReserveAllocation.java",

@@ -11,6 +11,7 @@ import io.argosy.broker.state.group.ProgressChange.PullCommitted;
 import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import io.argosy.broker.state.queue.QueueOffsetRanges;
 import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.topic.TopicTable;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -113,10 +114,9 @@ class ConsumerGroupTableTest {
     @Test
     void whatWasDeletedIsNeitherReadNorLeftToRead() {
         MapStore store = new MapStore();
-        ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(50, 100));
         Lease inHand = new Lease(1, 1000, 6, "me", 0, false);
         apply(
-                applied,
+                progressOf(store, topicId -> true, readable(0, 100)),
                 store,
                 new UpdateConsumerProgress(
                         1,
@@ -125,11 +125,12 @@ class ConsumerGroupTableTest {
                                 new QueueChange(QUEUE, new Opened(10)),
                                 new QueueChange(QUEUE, new Leased(10, 5, inHand)),
                                 new QueueChange(QUEUE, new Acked(45, 10)))));
+        ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(50, 100));
 
         assertThat(only(applied.group("group"))).satisfies(queue -> {
             assertThat(queue.base()).isEqualTo(10);
             assertThat(queue.lag()).isEqualTo(45);
-            assertThat(queue.deletedUnread()).isEqualTo(30);
+            assertThat(queue.deletedUnread()).isEqualTo(35);
         });
 
         apply(
@@ -140,7 +141,7 @@ class ConsumerGroupTableTest {
         assertThat(only(applied.group("group"))).satisfies(queue -> {
             assertThat(queue.base()).isEqualTo(55);
             assertThat(queue.lag()).isEqualTo(45);
-            assertThat(queue.deletedUnread()).isEqualTo(30);
+            assertThat(queue.deletedUnread()).isEqualTo(35);
         });
     }
 
@@ -172,7 +173,7 @@ class ConsumerGroupTableTest {
                 .isEqualTo(3_000_000);
     }
 
-    /** Who was handed a message and did not acknowledge it in time has not read it. */
+    /** A delivered message is unread until it is acknowledged, whether or not its lease has expired. */
     @Test
     void unfinishedMessagesCountAsUnreadOnceTheGroupSkipsThem() {
         MapStore store = new MapStore();
@@ -188,17 +189,17 @@ class ConsumerGroupTableTest {
                                 new QueueChange(QUEUE, new Leased(4, 3, new Lease(1, 2001, 7, "me", 0, false))),
                                 new QueueChange(QUEUE, new Advanced(20)))));
 
-        assertThat(only(applied.group("group")).deletedUnread()).isEqualTo(17);
+        assertThat(only(applied.group("group")).deletedUnread()).isEqualTo(20);
     }
 
     @Test
     void aGroupThatPullsHasReadWhatItCommitted() {
         MapStore store = new MapStore();
-        ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(50, 100));
         apply(
-                applied,
+                progressOf(store, topicId -> true, readable(0, 100)),
                 store,
                 new UpdateConsumerProgress(1, List.of(), List.of(new QueueChange(QUEUE, new PullCommitted(30)))));
+        ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(50, 100));
 
         assertThat(only(applied.group("group"))).satisfies(queue -> {
             assertThat(queue.base()).isEqualTo(30);
@@ -317,6 +318,12 @@ class ConsumerGroupTableTest {
     }
 
     private static ConsumerGroupTable progressOf(StateStore store, IntPredicate topicExists, QueueOffsetRanges ends) {
-        return new ConsumerGroupTable(store, topicExists, topicId -> true, ends, () -> true);
+        return new ConsumerGroupTable(
+                store,
+                topicExists,
+                topicId -> true,
+                ends,
+                new DeletionCounts(new TopicTable(store), ends, () -> true),
+                () -> true);
     }
 }

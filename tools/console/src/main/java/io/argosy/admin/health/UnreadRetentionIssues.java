@@ -61,7 +61,7 @@ public final class UnreadRetentionIssues {
         return issues;
     }
 
-    /** Each replica counts the messages deleted unread only since it last started, so the largest count is the best. */
+    /** A replica can lag, and below feature level 17 a restart resets its counts, so the largest count is the best. */
     private static Collection<DeletedUnread> largestCounts(List<DescribeReplicaResponse> answers) {
         Map<String, DeletedUnread> most = new TreeMap<>();
         answers.stream()

@@ -1,0 +1,232 @@
+package io.argosy.broker.state.group;
+
+import io.argosy.broker.state.group.ConsumerProgressStore.StoredQueue;
+import io.argosy.broker.state.queue.QueueOffsetRanges;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.broker.state.store.StoreWriteBuffer;
+import io.argosy.broker.state.topic.TopicTable;
+import io.argosy.broker.state.topic.TopicView;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Counts the messages that retention deleted unread, per consumer group and queue. A topic has a count of its own for the
+ * time in which no consumer group reads it, and a dead-letter queue for the time before its first redrive.
+ *
+ * <p>A trim does not touch the counts. A count is a stored number for the offsets below a stored offset, plus the unread
+ * messages between that offset and the queue's minimum offset. The second part is added to the first just before a change
+ * of the progress would alter it.
+ *
+ * <p>From feature level 17 on, a count is stored in {@link Family#META} under {@code deleted-unread}, group id (4 bytes,
+ * 0 for the topic), topic id (4) and queue id (4). The value is the offset (8) and the number (8). Below that level, the
+ * counts are kept only in memory.
+ *
+ * <p>The lock of the {@link ConsumerGroupTable} guards this object.
+ */
+public final class DeletionCounts {
+
+    private static final byte[] PREFIX = "deleted-unread".getBytes(StandardCharsets.US_ASCII);
+    private static final int NO_GROUP = 0;
+
+    /** The progress in a queue of which nothing was read. It is never modified. */
+    private static final QueueProgress NOTHING_READ = new QueueProgress();
+
+    private record Count(long belowOffset, long messages) {
+        static final Count NONE = new Count(0, 0);
+    }
+
+    private record GroupTopic(int groupId, int topicId) {}
+
+    private final TopicTable topics;
+    private final QueueOffsetRanges offsets;
+    private final BooleanSupplier replicated;
+    private final Map<GroupTopic, Map<Integer, Count>> counts = new HashMap<>();
+    private final StoreWriteBuffer writes = new StoreWriteBuffer(Family.META);
+
+    /** By topic id, the consumer groups that have progress in the topic and are not deleted. */
+    private final Map<Integer, Set<String>> readers = new HashMap<>();
+
+    /** @param replicated whether the feature level allows the counts to be stored, as of the entry being applied */
+    public DeletionCounts(TopicTable topics, QueueOffsetRanges offsets, BooleanSupplier replicated) {
+        this.topics = topics;
+        this.offsets = offsets;
+        this.replicated = replicated;
+    }
+
+    boolean isReplicated() {
+        return replicated.getAsBoolean();
+    }
+
+    /** Returns the number of a topic's queues; 0 if it does not exist. Needs no lock. */
+    int queueCount(int topicId) {
+        return topics.stored(topicId).map(TopicView::queueCount).orElse(0);
+    }
+
+    /** Returns a consumer group's count in a queue whose messages below {@code minOffset} are deleted. */
+    long of(StoredQueue queue, QueueProgress progress, long minOffset) {
+        Count count = get(queue);
+        return count.messages + progress.unread(count.belowOffset, minOffset);
+    }
+
+    /** Returns a topic's own count, given the minimum offsets of its queues. */
+    long ofTopic(int topicId, List<Long> minOffsets) {
+        int growing = hasReader(topicId) ? 0 : minOffsets.size();
+        return queues(NO_GROUP, topicId)
+                .mapToLong(queue ->
+                        of(queue, NOTHING_READ, queue.queueId() < growing ? minOffsets.get(queue.queueId()) : 0))
+                .sum();
+    }
+
+    /** Returns whether the topic's deletions are counted for a consumer group instead of the topic. */
+    private boolean hasReader(int topicId) {
+        Set<String> groups = readers.getOrDefault(topicId, Set.of());
+        return topics.stored(topicId)
+                .flatMap(TopicView::redriveGroup)
+                .map(groups::contains)
+                .orElse(!groups.isEmpty());
+    }
+
+    // The following methods are called only on the applier thread.
+
+    /** Loads the counts. Afterwards, call {@link #loadReader} for each consumer group and topic. */
+    void load(StateStore store) {
+        counts.clear();
+        readers.clear();
+        writes.clear();
+        store.scan(Family.META, key(0, 0, 0), key(Integer.MAX_VALUE, 0, 0), (key, value) -> {
+            ByteBuffer ids = ByteBuffer.wrap(key).position(PREFIX.length);
+            ByteBuffer row = ByteBuffer.wrap(value);
+            counts.computeIfAbsent(new GroupTopic(ids.getInt(), ids.getInt()), absent -> new HashMap<>())
+                    .put(ids.getInt(), new Count(row.getLong(), row.getLong()));
+            return true;
+        });
+    }
+
+    void loadReader(String group, int topicId) {
+        readers.computeIfAbsent(topicId, absent -> new HashSet<>()).add(group);
+    }
+
+    /** Discards the counts in memory. Afterwards, call {@link #begin} for each consumer group and topic. */
+    void restart() {
+        counts.clear();
+        Stream.concat(topics.all().stream(), topics.deleted())
+                .filter(topic -> !hasReader(topic.topicId()))
+                .forEach(topic -> begin(NO_GROUP, topic.topicId(), Set.of()));
+    }
+
+    /** Excludes the messages that are already deleted from the counts, except in the queues that have progress. */
+    void begin(int groupId, int topicId, Set<Integer> startedQueues) {
+        queues(groupId, topicId)
+                .filter(queue -> !startedQueues.contains(queue.queueId()))
+                .forEach(queue -> put(queue, new Count(minOffset(queue), get(queue).messages)));
+    }
+
+    void addReader(String group, int topicId) {
+        boolean hadReader = hasReader(topicId);
+        loadReader(group, topicId);
+        if (!hadReader && hasReader(topicId)) {
+            queues(NO_GROUP, topicId).forEach(queue -> update(queue, NOTHING_READ));
+        }
+    }
+
+    void removeReader(String group, int topicId) {
+        boolean hadReader = hasReader(topicId);
+        readers.computeIfPresent(topicId, (id, groups) -> groups.remove(group) && groups.isEmpty() ? null : groups);
+        if (hadReader && !hasReader(topicId)) {
+            begin(NO_GROUP, topicId, Set.of());
+        }
+    }
+
+    /** Records the offset at which a consumer group starts a queue. */
+    void queueStarted(StoredQueue queue, long startOffset) {
+        if (startOffset <= get(queue).belowOffset) {
+            put(queue, Count.NONE); // The progress now covers everything that must be counted.
+        } else {
+            update(queue, NOTHING_READ);
+        }
+    }
+
+    /**
+     * Counts the deleted messages that the change could pass. Deliveries and their acknowledgements pass none, so the
+     * most frequent changes never read the queue index.
+     */
+    void beforeChange(StoredQueue queue, QueueProgress progress, ProgressChange change) {
+        boolean delivered = change instanceof ProgressChange.Leased
+                || (change instanceof ProgressChange.Acked acked
+                        && progress.leases(acked.first(), acked.first() + acked.count())
+                                        .size()
+                                == acked.count());
+        if (!delivered) {
+            update(queue, progress);
+        }
+    }
+
+    void remove(int groupId, int topicId) {
+        if (counts.remove(new GroupTopic(groupId, topicId)) != null && isReplicated()) {
+            writes.deleteRange(key(groupId, topicId, 0), key(groupId, topicId + 1, 0));
+        }
+    }
+
+    void topicDeleted(int topicId) {
+        readers.remove(topicId);
+        remove(NO_GROUP, topicId);
+    }
+
+    void writeTo(StateStore.Batch batch) {
+        writes.drainTo(batch);
+    }
+
+    private void update(StoredQueue queue, QueueProgress progress) {
+        long minOffset = minOffset(queue);
+        if (minOffset > get(queue).belowOffset) {
+            put(queue, new Count(minOffset, of(queue, progress, minOffset)));
+        }
+    }
+
+    private long minOffset(StoredQueue queue) {
+        return offsets.minOffset(queue.topicId(), queue.queueId());
+    }
+
+    private Stream<StoredQueue> queues(int groupId, int topicId) {
+        return IntStream.range(0, queueCount(topicId)).mapToObj(queueId -> new StoredQueue(groupId, topicId, queueId));
+    }
+
+    private Count get(StoredQueue queue) {
+        return counts.getOrDefault(new GroupTopic(queue.groupId(), queue.topicId()), Map.of())
+                .getOrDefault(queue.queueId(), Count.NONE);
+    }
+
+    private void put(StoredQueue queue, Count count) {
+        if (count.equals(get(queue))) {
+            return;
+        }
+        counts.computeIfAbsent(new GroupTopic(queue.groupId(), queue.topicId()), absent -> new HashMap<>())
+                .put(queue.queueId(), count);
+        if (isReplicated()) {
+            writes.put(
+                    key(queue.groupId(), queue.topicId(), queue.queueId()),
+                    ByteBuffer.allocate(16)
+                            .putLong(count.belowOffset)
+                            .putLong(count.messages)
+                            .array());
+        }
+    }
+
+    private static byte[] key(int groupId, int topicId, int queueId) {
+        return ByteBuffer.allocate(PREFIX.length + 12)
+                .put(PREFIX)
+                .putInt(groupId)
+                .putInt(topicId)
+                .putInt(queueId)
+                .array();
+    }
+}

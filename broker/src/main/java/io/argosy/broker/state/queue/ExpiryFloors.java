@@ -1,0 +1,75 @@
+package io.argosy.broker.state.queue;
+
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.broker.state.store.StoreWriteBuffer;
+import io.argosy.broker.state.topic.TopicView;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Records up to which time a topic's messages had expired when its retention period changed. A longer period therefore
+ * brings no message back, and a shorter one deletes none before the next trim. The applier thread writes; any thread may
+ * read.
+ *
+ * <p>From feature level 17 on, a floor is stored in {@link Family#META} under {@code expiry-floor} and the topic id (4
+ * bytes): the time of the last trim before the change (8), and the oldest store time that this trim retained (8).
+ */
+final class ExpiryFloors {
+
+    private static final byte[] PREFIX = "expiry-floor".getBytes(StandardCharsets.US_ASCII);
+
+    private record Floor(long trimMillis, long keptSinceMillis) {}
+
+    private final Map<Integer, Floor> byTopicId = new ConcurrentHashMap<>();
+    private final StoreWriteBuffer writes = new StoreWriteBuffer(Family.META);
+
+    ExpiryFloors(StateStore store) {
+        store.scan(Family.META, key(0), key(Integer.MAX_VALUE), (key, value) -> {
+            ByteBuffer row = ByteBuffer.wrap(value);
+            byTopicId.put(ByteBuffer.wrap(key).getInt(PREFIX.length), new Floor(row.getLong(), row.getLong()));
+            return true;
+        });
+    }
+
+    /** Returns the oldest store time that the topic retains after a trim at the given time. */
+    long keptSince(TopicView topic, long trimMillis) {
+        long byPeriod = trimMillis - topic.retentionAt(trimMillis).toMillis();
+        Floor floor = byTopicId.get(topic.topicId());
+        if (floor == null) {
+            return byPeriod;
+        }
+        return trimMillis > floor.trimMillis ? Math.max(byPeriod, floor.keptSinceMillis) : floor.keptSinceMillis;
+    }
+
+    /** Records the effect of the last trim. Call it before the topic's retention period changes. */
+    void record(TopicView topic, long trimMillis) {
+        long keptSinceMillis = keptSince(topic, trimMillis);
+        byTopicId.put(topic.topicId(), new Floor(trimMillis, keptSinceMillis));
+        writes.put(
+                key(topic.topicId()),
+                ByteBuffer.allocate(16)
+                        .putLong(trimMillis)
+                        .putLong(keptSinceMillis)
+                        .array());
+    }
+
+    void topicDeleted(int topicId) {
+        if (byTopicId.remove(topicId) != null) {
+            writes.delete(key(topicId));
+        }
+    }
+
+    void writeTo(StateStore.Batch batch) {
+        writes.drainTo(batch);
+    }
+
+    private static byte[] key(int topicId) {
+        return ByteBuffer.allocate(PREFIX.length + 4)
+                .put(PREFIX)
+                .putInt(topicId)
+                .array();
+    }
+}

@@ -1,0 +1,130 @@
+package io.argosy.broker.simulation.judge;
+
+import io.argosy.broker.simulation.judge.Sends.Fate;
+import io.argosy.broker.simulation.judge.Sends.Place;
+import io.argosy.wire.name.ResourceNames;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Checks {@link Rule#COUNTED}. The outcome of a request can be unknown, so the history gives two bounds for a consumer
+ * group's count in a queue: it must include the messages that were certainly unread when they were deleted, and must
+ * exclude those that were certainly read.
+ */
+public final class DeletionChecker {
+
+    /**
+     * The counts of one topic, as a replica reports them.
+     *
+     * @param byGroup the counts by queue ID, for each consumer group that reads the topic
+     */
+    public record Counts(long withoutGroup, Map<String, Map<Integer, Long>> byGroup) {}
+
+    private record Report(Counts counts, long deleted, long millis) {}
+
+    private record Delivery(String group, String id) {}
+
+    private final Sends sends;
+    private final Readers readers;
+    private final Map<String, Report> lastReports = new HashMap<>();
+    private final Map<String, Map<Integer, Long>> minOffsets = new HashMap<>();
+    private final Map<Delivery, Place> deletedUnread = new HashMap<>();
+    private final Map<Delivery, Place> deletedRead = new HashMap<>();
+    private final Set<Delivery> possiblyDone = new HashSet<>();
+
+    DeletionChecker(Sends sends, Readers readers) {
+        this.sends = sends;
+        this.readers = readers;
+    }
+
+    /** A consumer has sent an acknowledgement, or the message was dead-lettered. Both can follow its deletion. */
+    void mayBeDone(String group, String id) {
+        possiblyDone.add(new Delivery(group, id));
+    }
+
+    /** The messages below the offset are deleted. Call it before {@link Readers#trimmed}. */
+    void deleted(String topic, int queue, long offset) {
+        Map<Integer, Long> queues = minOffsets.computeIfAbsent(topic, any -> new HashMap<>());
+        long from = queues.getOrDefault(queue, 0L);
+        queues.put(queue, Math.max(from, offset));
+        Report last = lastReports.get(topic);
+        if (last == null) {
+            return;
+        }
+        for (Fate fate : sends.all()) {
+            fate.place
+                    .filter(at -> isIn(at, topic, queue) && at.offset() >= from && at.offset() < offset)
+                    .ifPresent(at -> classify(fate, at, last));
+        }
+    }
+
+    /** Consumer groups that are missing from the last report start after the deleted message. */
+    private void classify(Fate fate, Place place, Report last) {
+        for (String group : last.counts.byGroup.keySet()) {
+            if (readers.isAwaitedSince(group, fate, last.millis)) {
+                deletedUnread.put(new Delivery(group, fate.sent.id()), place);
+            } else if (readers.isReadSince(group, fate, last.millis)) {
+                deletedRead.put(new Delivery(group, fate.sent.id()), place);
+            }
+        }
+    }
+
+    /** Checks the counts of the replicas that have applied the whole log. */
+    void counted(long now, String topic, List<Counts> ofReplicas) {
+        Counts counts = ofReplicas.get(0);
+        if (!ofReplicas.stream().allMatch(counts::equals)) {
+            throw new Broken(Rule.COUNTED, "", "the replicas have different counts for " + topic + ": " + ofReplicas);
+        }
+        Map<Integer, Long> queues = minOffsets.getOrDefault(topic, Map.of());
+        long deleted = queues.values().stream().mapToLong(Long::longValue).sum();
+        Report last = lastReports.put(topic, new Report(counts, deleted, now));
+        if (last == null) {
+            return;
+        }
+        long added = counts.withoutGroup - last.counts.withoutGroup;
+        if (added < (hasReader(topic, counts) ? 0 : deleted - last.deleted)
+                || added > (hasReader(topic, last.counts) ? 0 : deleted - last.deleted)) {
+            throw new Broken(
+                    Rule.COUNTED,
+                    "",
+                    topic + " counts " + added + " of " + (deleted - last.deleted) + " deletions: " + counts);
+        }
+        for (String group : last.counts.byGroup.keySet()) {
+            Map<Integer, Long> byQueue = counts.byGroup.getOrDefault(group, Map.of());
+            queues.forEach((queue, offset) -> check(group, topic, queue, offset, byQueue.getOrDefault(queue, 0L)));
+        }
+    }
+
+    private void check(String group, String topic, int queue, long deleted, long count) {
+        deletedUnread.keySet().removeAll(possiblyDone);
+        List<String> unread = ids(deletedUnread, group, topic, queue);
+        List<String> read = ids(deletedRead, group, topic, queue);
+        if (count < unread.size() || count > deleted - read.size()) {
+            throw new Broken(
+                    Rule.COUNTED,
+                    unread.stream().findFirst().orElse(""),
+                    group + " counts " + count + " of " + deleted + " deleted messages in " + topic + "/" + queue
+                            + ", but has read " + read + " and has not read " + unread);
+        }
+    }
+
+    private static List<String> ids(Map<Delivery, Place> deleted, String group, String topic, int queue) {
+        return deleted.entrySet().stream()
+                .filter(each -> each.getKey().group.equals(group) && isIn(each.getValue(), topic, queue))
+                .map(each -> each.getKey().id)
+                .sorted()
+                .toList();
+    }
+
+    private static boolean isIn(Place place, String topic, int queue) {
+        return place.topic().equals(topic) && place.queue() == queue;
+    }
+
+    private static boolean hasReader(String topic, Counts counts) {
+        return counts.byGroup.keySet().stream()
+                .anyMatch(group -> !ResourceNames.isDlqTopic(topic) || group.startsWith(ResourceNames.REDRIVE_PREFIX));
+    }
+}
