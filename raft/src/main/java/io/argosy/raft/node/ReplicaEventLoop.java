@@ -540,12 +540,14 @@ final class ReplicaEventLoop implements SteppedWorker {
 
     /**
      * Returns the highest index that may be trimmed without disrupting the download of a snapshot. A snapshot is kept
-     * for a while after its download, but it no longer limits trims once every peer has the log up to its index.
+     * for a while after its download, but it no longer limits trims once every peer has the log up to its index
+     * or is down. A peer that returns too late gets a new snapshot.
      */
     private long pinnedIndex() {
         long pinned = bulk.pinnedIndex();
         RaftStatus now = status();
-        boolean passed = now.leading() && now.peers().stream().allMatch(peer -> peer.matchIndex() > pinned);
+        boolean passed =
+                now.leading() && now.peers().stream().allMatch(peer -> peer.silent() || peer.matchIndex() > pinned);
         return passed ? Long.MAX_VALUE : pinned;
     }
 

@@ -128,6 +128,32 @@ class SnapshotTest {
     }
 
     @Test
+    void aSnapshotForAReplicaThatIsDownBlocksNoTrim() throws Exception {
+        try (Replicas replicas = three(false).born()) {
+            int behind = replicas.follower();
+            replicas.stop(behind);
+            writeAndTrim(replicas, "a", 100);
+            replicas.start(behind);
+            await().atMost(Replicas.PATIENCE)
+                    .until(() -> replicas.node(behind).status().firstIndex() > 100);
+            replicas.stop(behind);
+            RaftNode leader = replicas.node(replicas.leader());
+            long afterSnapshot = leader.status().lastIndex() + 1;
+            replicas.fill("b", 100);
+            await().atMost(Replicas.PATIENCE)
+                    .until(() -> leader.status().peers().stream().anyMatch(peer -> peer.silent()));
+            replicas.machine(replicas.leader()).makeDurable();
+
+            // One call, because a later one would succeed as soon as the snapshot has expired.
+            leader.trim(leader.status().appliedIndex());
+
+            await().atMost(Replicas.PATIENCE).until(() -> leader.status().firstIndex() > afterSnapshot);
+            replicas.start(behind);
+            awaitSame(replicas);
+        }
+    }
+
+    @Test
     void aReplicaThatLostItsStateGetsASnapshotAndKeepsWhatItAcknowledged() throws Exception {
         try (Replicas replicas = three(false).born()) {
             writeAndTrim(replicas, "a", 100);
