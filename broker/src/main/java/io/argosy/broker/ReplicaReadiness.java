@@ -26,7 +26,7 @@ record ReplicaReadiness(
     Optional<String> note() {
         return status.get().diskFull()
                 ? Optional.of("disk full, or the log has reached raft.maxBytes: this replica rejects new messages. Free"
-                        + " space on the disk of its data directory, or raise raft.maxBytes; the replica then"
+                        + " space on the disk of its data directory, or raise raft.maxBytes if it is set; the replica then"
                         + " resumes automatically")
                 : Optional.empty();
     }

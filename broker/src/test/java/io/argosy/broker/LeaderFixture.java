@@ -186,7 +186,7 @@ public final class LeaderFixture {
             call = Optional.of(new SendHandler(new MessagePublisher(
                     proposals,
                     topicDoor(proposals, topics, autoCreate, gate(), clock),
-                    new DelayedMessageAdmission("g1", features, waiting, () -> true),
+                    new DelayedMessageAdmission("g1", features, waiting, () -> true, any -> Optional.empty()),
                     clock)));
         }
         call.get()
@@ -234,7 +234,7 @@ public final class LeaderFixture {
                 proposals,
                 topicDoor(proposals, topics, autoCreate, gate(), clock),
                 features,
-                new DelayedMessageAdmission("g1", features, waiting, () -> true),
+                new DelayedMessageAdmission("g1", features, waiting, () -> true, any -> Optional.empty()),
                 clock);
     }
 

@@ -31,8 +31,10 @@ class DiskFullIT {
     /** The unread messages of this topic may not be deleted, so the log cannot be trimmed beyond them. */
     private static final String BLOCKING = "blocks-the-trim";
 
-    /** 4 MiB, which is too much to be saved in the reserve pool, a tenth of the log. */
-    private static final int BLOCKING_MESSAGES = 64;
+    /** 10 MiB. With the second backlog, this exceeds the 16 MiB that the broker saves for {@code refuse} topics. */
+    private static final int BLOCKING_MESSAGES = 160;
+
+    private static final int SECOND_BACKLOG_MESSAGES = 104;
 
     @AutoClose
     private static TestCluster cluster;
@@ -45,7 +47,7 @@ class DiskFullIT {
 
     @Test
     void fullLogRefusesMessagesWhileConsumersGoOnAndTakesThemAgainWhenThereIsRoom() {
-        cluster.argosy("topic", "create", BLOCKING, "--queues", "1", "--when-full", "refuse");
+        cluster.argosy("topic", "create", BLOCKING, "--queues", "1");
         List<String> blocking =
                 IntStream.range(0, BLOCKING_MESSAGES).mapToObj(i -> "B" + i).toList();
         List<String> acknowledged = new ArrayList<>();
@@ -56,6 +58,12 @@ class DiskFullIT {
             blocking.forEach(
                     id -> assertThat(send(client, BLOCKING, id).getCode()).isEqualTo(Code.OK));
 
+            // A refuse topic would have rejected these sends at its share, so the policy is set afterwards.
+            cluster.argosy("topic", "alter", BLOCKING, "--when-full", "refuse");
+            fill(client, "turns-the-log-over", 400);
+            fill(client, "second-backlog", SECOND_BACKLOG_MESSAGES);
+            cluster.argosy("topic", "alter", "second-backlog", "--when-full", "refuse");
+
             Status refusal = sendUntilRefused(client, acknowledged);
 
             assertThat(refusal.getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
@@ -63,12 +71,20 @@ class DiskFullIT {
             assertThat(refusal.getMessage()).containsAnyOf("log full", "disk full");
             await().untilAsserted(
                             () -> assertThat(send(client, TOPIC, "rejected").getMessage())
-                                    .contains("log full", "raft.maxBytes", BLOCKING));
+                                    .contains("log full", "raft.maxBytes", "--when-full refuse")
+                                    .doesNotContain(BLOCKING));
             assertThat(ids(client)).isEqualTo(acknowledged);
             assertThat(consumeUpTo(TOPIC, last(acknowledged))).isEqualTo(acknowledged);
 
             assertThat(consumeUpTo(BLOCKING, last(blocking))).isEqualTo(blocking);
             await().until(() -> send(client, TOPIC, "after").getCode() == Code.OK);
+        }
+    }
+
+    private static void fill(RawGrpcClient client, String topic, int messages) {
+        for (int i = 0; i < messages; i++) {
+            String id = topic + i;
+            await().pollDelay(Duration.ZERO).until(() -> send(client, topic, id).getCode() == Code.OK);
         }
     }
 

@@ -43,6 +43,8 @@ import io.argosy.broker.leader.remoting.RemotingGroupCoordinator;
 import io.argosy.broker.leader.remoting.RemotingGroupRegistry;
 import io.argosy.broker.leader.retention.DeletedResourcePurger;
 import io.argosy.broker.leader.retention.LogRetention;
+import io.argosy.broker.leader.retention.OrphanedMessageCanceler;
+import io.argosy.broker.leader.retention.PendingMessageBudget;
 import io.argosy.broker.leader.retention.PreTrimCopier;
 import io.argosy.broker.leader.retention.ReserveAllocator;
 import io.argosy.broker.leader.retention.ReserveGate;
@@ -146,6 +148,7 @@ public final class LeaderWiring {
     private final ReserveAllocator reserves;
     private final LogRetention retention;
     private final ReserveGate gate;
+    private final OrphanedMessageCanceler orphans;
     private final Archiver archiver;
     private final FeatureLevelComponents upgrade;
     private final TransactionResolver transactionEnds;
@@ -273,7 +276,11 @@ public final class LeaderWiring {
                 clock);
         space = new SpaceReporter(node, dependencies.retention, backlogs, reserves, state.saved());
         gate = new ReserveGate(
-                state, backlogs, retention.gate(), () -> leadership.view().self());
+                state,
+                backlogs,
+                reserves::lastPool,
+                retention.gate(),
+                () -> leadership.view().self());
         archiver = lifecycle.add(
                 "backup",
                 new Archiver(
@@ -313,8 +320,15 @@ public final class LeaderWiring {
                 clock);
         transactionEnds = new TransactionResolver(
                 dependencies.group, proposer, state.pending(), bodies, clock, dependencies.loops.workers());
+        PendingMessageBudget pendingBudget = new PendingMessageBudget(state, reserves::lastPool, clock);
+        orphans = new OrphanedMessageCanceler(
+                state, proposer, () -> leadership.view().self() && pendingBudget.isScarce(), clock);
         DelayedMessageAdmission delays = new DelayedMessageAdmission(
-                dependencies.group, state.features(), state.pending(), dependencies.clockChecked);
+                dependencies.group,
+                state.features(),
+                state.pending(),
+                dependencies.clockChecked,
+                pendingBudget::problem);
         publisher = new MessagePublisher(proposer, topicResolver, delays, clock);
         batchPublisher = new CompactBatchPublisher(proposer, topicResolver, state.features(), delays, clock);
         atomicPublisher = new AtomicSendPublisher(proposer, topicResolver, state.features(), service.inputs(), clock);
@@ -389,6 +403,7 @@ public final class LeaderWiring {
         upgrade.rise().check(featureLevel);
         groupExpiry.check();
         deletionsDue.check();
+        orphans.check();
         gate.check();
         reserves.refreshIfDue(leadership.view().self(), dependencies.nanoClock.getAsLong());
         if (leadership.view().self()) {

@@ -58,11 +58,11 @@ final class LimitsTable {
             new Limit(
                     "Waiting delayed and half messages per broker group",
                     Unit.COUNT,
-                    "broker.leader.timer.DelayedMessageAdmission#MESSAGES_MAX"),
+                    "broker.leader.retention.PendingMessageBudget#MESSAGES_MAX"),
             new Limit(
                     "Total size of waiting delayed and half messages per broker group",
                     Unit.BYTES,
-                    "broker.leader.timer.DelayedMessageAdmission#BYTES_MAX"),
+                    "broker.leader.retention.PendingMessageBudget#BYTES_MAX"),
             new Limit("Size of an atomic send", Unit.BYTES, "broker.leader.publish.AtomicSendPublisher#BYTES_MAX"),
             new Limit("Topics in an atomic send", Unit.COUNT, "broker.leader.publish.AtomicSendPublisher#TOPICS_MAX"),
             new Limit("Characters in a topic name", Unit.COUNT, "wire.name.ResourceNames#TOPIC_CHARS_MAX"),

@@ -98,7 +98,7 @@ public record CompactBatchPublisher(
                 // batch's queue is checked later, when its log entry is applied.
                 MessageValidator.typeMismatch(false, open.result())
                         .filter(rejection -> !hasGroups)
-                        .or(() -> checkDelay(CompactBatch.of(payload)))
+                        .or(() -> checkDelay(CompactBatch.of(payload), open.result()))
                         .ifPresentOrElse(
                                 completion::reject,
                                 () -> propose(caller, open.result(), bytes, batchAt, payload, completion));
@@ -286,7 +286,7 @@ public record CompactBatchPublisher(
         return Optional.empty();
     }
 
-    private Optional<BrokerError> checkDelay(CompactBatch batch) {
+    private Optional<BrokerError> checkDelay(CompactBatch batch, TopicView topic) {
         if (!batch.isPending()) {
             return Optional.empty();
         }
@@ -294,7 +294,8 @@ public record CompactBatchPublisher(
                 .mapToLong(batch::dueMillis)
                 .max()
                 .orElseThrow();
-        return delays.problem(PendingReleaseCondition.ofCode(last), clock.millis());
+        return delays.problem(PendingReleaseCondition.ofCode(last), clock.millis())
+                .or(() -> delays.overBudget(topic));
     }
 
     private void propose(

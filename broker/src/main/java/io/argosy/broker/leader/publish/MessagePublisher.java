@@ -193,7 +193,8 @@ public final class MessagePublisher implements Publisher {
                     message.until = message.until.filter(until -> delays.waits(until, now));
                     message.error = MessageValidator.typeMismatch(message.isOrdered(), topic)
                             .or(() -> missingQueue(message, topic))
-                            .or(() -> message.until.flatMap(until -> delays.problem(until, now)));
+                            .or(() -> message.until.flatMap(
+                                    until -> delays.problem(until, now).or(() -> delays.overBudget(topic))));
                 }
             }
             if (allRejected()) {

@@ -26,9 +26,17 @@ public interface LogCapacity {
      */
     long logBytesMax(long logBytes, long spareBytes);
 
+    /**
+     * Returns the disk space that can be spared for unread messages of {@code refuse} topics beyond their reserves. The
+     * parameters are those of {@link #logBytesMax}.
+     */
+    default long overflowBytes(long logBytes, long spareBytes) {
+        return 0;
+    }
+
     /** Describes for operators what limits the log, and how to raise the limit. */
     default String limit() {
-        return "disk full: free space where this replica runs, or raise its raft.maxBytes";
+        return "disk full: free space on the disk of this replica's data directory, or enlarge that disk";
     }
 
     /** Returns whether the limit is configured, instead of following the free disk space. */

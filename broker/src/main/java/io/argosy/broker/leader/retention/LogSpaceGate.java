@@ -52,11 +52,7 @@ public final class LogSpaceGate implements WriteGate {
 
     @Override
     public Optional<String> closed() {
-        return logFull.map(this::withOldestBlocker)
-                .map(reason -> trimProblem
-                        .get()
-                        .map(problem -> reason + "; " + problem)
-                        .orElse(reason));
+        return logFull.map(this::withCause);
     }
 
     @Override
@@ -71,15 +67,19 @@ public final class LogSpaceGate implements WriteGate {
         }
         return topic.reserveBytes() > 0
                 ? Optional.empty()
-                : reservedOnly.map(
-                        reason -> withOldestBlocker("topic " + topic.name() + " rejects new messages: " + reason));
+                : reservedOnly.map(reason -> withCause("topic " + topic.name() + " rejects new messages: " + reason));
     }
 
-    private String withOldestBlocker(String reason) {
-        return blockers.values().stream()
-                .findFirst()
-                .map(oldest -> reason + "; " + oldest.reason())
-                .orElse(reason);
+    /** Adds why the log is not trimmed. Producers of all topics get this text, so it must not contain names. */
+    private String withCause(String reason) {
+        if (!blockers.isEmpty()) {
+            return reason
+                    + "; unread messages of a topic with --when-full refuse block the trim, and 'argosy cluster status'"
+                    + " shows an operator which topic";
+        }
+        return trimProblem.get().isPresent()
+                ? reason + "; an unreadable log entry blocks the trim, and the leader's log has the details"
+                : reason;
     }
 
     /** Returns the topics whose unread messages block the trim. Only the leader knows them. */
@@ -124,8 +124,8 @@ public final class LogSpaceGate implements WriteGate {
     void trimPlanned(List<TopicBacklog> blocking, boolean reservesAtRisk, double share) {
         Map<Integer, WriteBlockedTopic> before = blockers;
         Map<Integer, WriteBlockedTopic> now = new LinkedHashMap<>();
-        blocking.forEach(backlog -> now.put(
-                backlog.topic().topicId(), new WriteBlockedTopic(backlog.topic(), backlog.slowestGroup(), false)));
+        blocking.forEach(backlog ->
+                now.put(backlog.topic().topicId(), new WriteBlockedTopic(backlog.topic(), backlog.slowestGroup(), 0)));
         blockers = now;
         now.forEach((topicId, topic) -> {
             if (!before.containsKey(topicId)) {

@@ -1,6 +1,5 @@
 package io.argosy.broker.leader.retention;
 
-import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.topic.TopicView;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -17,9 +16,9 @@ import java.util.Set;
  * <p>Reserves are set aside in full, whether or not they are used. Unread bytes beyond a reserve compete for the rest of
  * the pool ({@link FairShares}). A deleted topic has no reserve and does not compete.
  *
- * <p>A topic that rejects sends at its reserve does not compete either. It can still exceed its reserve, because of
- * sends in flight, delayed messages or an offset reset. Such excess is protected outside the pool, up to the size of the
- * pool for all topics together, so that it neither blocks trims nor takes the protection of another topic.
+ * <p>A {@code refuse} topic does not compete either, because space that it has taken cannot be taken back. Its unread
+ * bytes beyond its reserve are protected in the <i>overflow space</i> outside the pool, so that they neither block trims
+ * nor take the protection of another topic.
  */
 public final class ReserveAllocation {
 
@@ -47,9 +46,7 @@ public final class ReserveAllocation {
          * the log until its messages expire, so it does that only if it has a reserve.
          */
         boolean holdsLog() {
-            return topic().whenFull() == FullLogPolicy.REFUSE
-                    && !topic().isDeleted()
-                    && (backlog.slowestGroup().isPresent() || topic().reserveBytes() > 0);
+            return topic().rejectsWhenFull() && (backlog.slowestGroup().isPresent() || topic().reserveBytes() > 0);
         }
     }
 
@@ -64,10 +61,13 @@ public final class ReserveAllocation {
     private final long reservedBytes;
     private final Map<Integer, Demand> demands = new LinkedHashMap<>();
     private final FairShares shares;
+    private final Map<Integer, Long> refuseShares;
     private final Set<Integer> protectedIds = new HashSet<>();
 
     /** @param enabled whether the feature level allows messages to be saved */
-    ReserveAllocation(boolean enabled, long poolBytes, List<Demand> all) {
+    ReserveAllocation(
+            boolean enabled, long poolBytes, long overflowBytes, Map<Integer, Long> refuseShares, List<Demand> all) {
+        this.refuseShares = refuseShares;
         this.enabled = enabled;
         this.poolBytes = poolBytes;
         all.forEach(demand -> demands.put(demand.topicId(), demand));
@@ -78,15 +78,15 @@ public final class ReserveAllocation {
         shares = new FairShares(
                 poolBytes - reservedBytes,
                 live.stream()
-                        .filter(demand -> !demand.topic().rejectsAtReserve())
+                        .filter(demand -> !demand.topic().rejectsWhenFull())
                         .map(demand -> new FairShares.Claim(demand.topicId(), demand.namespace, demand.excessBytes()))
                         .toList());
         live.stream().map(Demand::topicId).filter(shares::isGranted).forEach(protectedIds::add);
         List<Demand> rejecting = live.stream()
-                .filter(demand -> demand.topic().rejectsAtReserve())
+                .filter(demand -> demand.topic().rejectsWhenFull())
                 .sorted(SMALLEST_FIRST)
                 .toList();
-        fitting(rejecting, poolBytes).forEach(demand -> protectedIds.add(demand.topicId()));
+        fitting(rejecting, overflowBytes).forEach(demand -> protectedIds.add(demand.topicId()));
     }
 
     /** Returns the allocation below feature level 16, where nothing is saved. */
@@ -94,6 +94,8 @@ public final class ReserveAllocation {
         return new ReserveAllocation(
                 false,
                 0,
+                0,
+                Map.of(),
                 backlogs.stream()
                         .map(backlog -> new Demand(backlog, "", 0, 0, false))
                         .toList());
@@ -151,12 +153,14 @@ public final class ReserveAllocation {
     }
 
     /**
-     * Returns the unread bytes up to which the topic is protected, if no other topic changes. For a topic that rejects
-     * sends at its reserve, this is the reserve. Returns 0 if the allocation does not know the topic.
+     * Returns the unread bytes up to which the topic is protected, if no other topic changes. A {@code refuse} topic
+     * rejects sends at this size. Returns 0 if the allocation does not know the topic.
      */
     public long shareBytes(int topicId) {
         Demand demand = demands.get(topicId);
-        return demand == null ? 0 : demand.reserveBytes + shares.shareBytes(topicId);
+        return demand == null
+                ? 0
+                : demand.reserveBytes + refuseShares.getOrDefault(topicId, shares.shareBytes(topicId));
     }
 
     /**

@@ -3,6 +3,7 @@ package io.argosy.broker.leader.retention;
 import io.argosy.broker.leader.access.NamespaceReserves;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.raft.RaftNode;
 import io.argosy.raft.RaftStatus;
 import java.util.List;
@@ -13,11 +14,12 @@ import java.util.function.LongSupplier;
 
 /**
  * Computes the {@link ReserveAllocation} from this replica's state, and holds the latest one. Any thread may call it.
- * Except for {@link #latest}, its methods may block on the disk.
+ * Unless noted, its methods may block on the disk.
  */
 public final class ReserveAllocator {
 
     private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long UNMEASURED = -1;
 
     private final RaftNode raft;
     private final ReplicatedState state;
@@ -26,7 +28,7 @@ public final class ReserveAllocator {
     private final IntToLongFunction savedBytes;
     private final LongSupplier savedBytesTotal;
 
-    private final AtomicLong poolBytes = new AtomicLong();
+    private final AtomicLong poolBytes = new AtomicLong(UNMEASURED);
     private volatile NamespaceReserves namespaces = NamespaceReserves.NONE;
     private volatile ReserveAllocation latest = ReserveAllocation.NONE;
 
@@ -76,6 +78,17 @@ public final class ReserveAllocator {
                 : ReservePool.steadyBytesFor(logBytesMax, previous));
     }
 
+    /** Returns the pool as last measured, without blocking. Until the first measurement, it has its maximum size. */
+    public ReservePool lastPool() {
+        long bytes = poolBytes.get();
+        return new ReservePool(bytes == UNMEASURED ? TopicLimits.RESERVE_BYTES_MAX : bytes, namespaces);
+    }
+
+    private long overflowBytes() {
+        RaftStatus status = raft.status();
+        return capacity.overflowBytes(status.logBytes(), status.spareBytes() + savedBytesTotal.getAsLong());
+    }
+
     /**
      * Returns the last allocation that was computed, without blocking. The leader refreshes it every few seconds. On a
      * follower, it is {@link ReserveAllocation#NONE}.
@@ -110,7 +123,7 @@ public final class ReserveAllocator {
 
     private ReserveAllocation allocate(List<TopicBacklog> measured) {
         return state.features().isOn(Feature.RESERVES)
-                ? new ReservePool(poolBytes(), namespaces).allocate(measured, savedBytes)
+                ? new ReservePool(poolBytes(), namespaces).allocate(measured, savedBytes, overflowBytes())
                 : ReserveAllocation.withoutPool(measured);
     }
 }

@@ -2,11 +2,14 @@ package io.argosy.broker.leader.retention;
 
 import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.LogEntry;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -14,17 +17,19 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rejects sends to a {@code refuse} topic whose unread messages fill its reserve, and leaves all other decisions to the
- * {@link LogSpaceGate}. A send only looks up the topic's last measurement, so any thread may ask.
+ * Rejects sends to a {@code refuse} topic whose unread messages fill its limit, which is its reserve or else its share.
+ * It leaves all other decisions to the {@link LogSpaceGate}. A send only looks up the topic's last measurement, so any
+ * thread may ask.
  *
  * <p>The applier thread measures a topic again as soon as the bytes appended since the last measurement could have filled
- * the reserve. A topic therefore exceeds its reserve only by the sends in flight, and a topic whose consumers keep up is
+ * the limit. A topic therefore exceeds its limit only by the sends in flight, and a topic whose consumers keep up is
  * never rejected on the basis of an estimate. Every replica does this, and measures all such topics in each new term.
  */
 public final class ReserveGate implements WriteGate {
@@ -37,9 +42,14 @@ public final class ReserveGate implements WriteGate {
      */
     static final int CHECKS_PER_SCAN = 10;
 
-    /** @param appendedBytes the value of {@link QueueIndex#appendedBytes} just before the measurement */
-    private record Measurement(long unreadBytes, Optional<String> slowestGroup, long appendedBytes) {}
+    /** Topics that grow together reduce each other's shares, so the shares follow in steps of this part of the pool. */
+    private static final int SHARE_STEPS = 16;
 
+    /** @param appendedBytes the value of {@link QueueIndex#appendedBytes} just before the measurement */
+    private record Measurement(TopicBacklog backlog, long appendedBytes) {}
+
+    private final FeatureLevel features;
+    private final Supplier<ReservePool> pool;
     private final TopicTable topics;
     private final QueueIndex queues;
     private final TopicBacklogs backlogs;
@@ -49,8 +59,16 @@ public final class ReserveGate implements WriteGate {
     /** By topic ID. If two threads measure at once, either result is a valid basis for the next estimate. */
     private final Map<Integer, Measurement> measurements = new ConcurrentHashMap<>();
 
+    /** By topic ID, the shares of the topics without a reserve. */
+    private volatile Map<Integer, Long> shares = Map.of();
+
+    /** By topic ID, the reserves that are reduced because they no longer fit the pool or their namespace's limit. */
+    private volatile Map<Integer, Long> reducedReserves = Map.of();
+
     // Used only on the applier thread.
     private final Set<TopicView> appendedTo = new HashSet<>();
+    private final Set<Integer> grownSinceStep = new HashSet<>();
+    private long bytesSinceStep;
     private long appliedTerm;
 
     // Used only by the thread that calls check.
@@ -58,14 +76,21 @@ public final class ReserveGate implements WriteGate {
     private long checks;
 
     /** Creates the gate. Call it before the first entry is applied, and pass all applied entries to {@link #applied}. */
-    public ReserveGate(ReplicatedState state, TopicBacklogs backlogs, LogSpaceGate logSpace, BooleanSupplier leading) {
+    public ReserveGate(
+            ReplicatedState state,
+            TopicBacklogs backlogs,
+            Supplier<ReservePool> pool,
+            LogSpaceGate logSpace,
+            BooleanSupplier leading) {
+        this.features = state.features();
+        this.pool = pool;
         this.topics = state.topics();
         this.queues = state.queues();
         this.backlogs = backlogs;
         this.logSpace = logSpace;
         this.leading = leading;
         queues.onAdvance((topicId, queueId, maxOffset) ->
-                topics.topic(topicId).filter(TopicView::rejectsAtReserve).ifPresent(appendedTo::add));
+                topics.topic(topicId).filter(TopicView::rejectsWhenFull).ifPresent(appendedTo::add));
     }
 
     @Override
@@ -80,10 +105,23 @@ public final class ReserveGate implements WriteGate {
     }
 
     private Optional<WriteBlockedTopic> full(TopicView topic) {
-        Measurement last = topic.rejectsAtReserve() ? measurements.get(topic.topicId()) : null;
-        return last != null && last.unreadBytes >= topic.reserveBytes()
-                ? Optional.of(new WriteBlockedTopic(topic, last.slowestGroup, true))
+        Measurement last = topic.rejectsWhenFull() ? measurements.get(topic.topicId()) : null;
+        if (last == null) {
+            return Optional.empty();
+        }
+        long limitBytes = limitBytes(topic);
+        return last.backlog.unreadBytes() >= limitBytes
+                ? Optional.of(new WriteBlockedTopic(topic, last.backlog.slowestGroup(), limitBytes))
                 : Optional.empty();
+    }
+
+    /** The limit is at least one byte, so that a topic without unread messages always accepts a send. */
+    private long limitBytes(TopicView topic) {
+        return Math.max(
+                1,
+                topic.reserveBytes() > 0
+                        ? Math.min(topic.reserveBytes(), reducedReserves.getOrDefault(topic.topicId(), Long.MAX_VALUE))
+                        : shares.getOrDefault(topic.topicId(), Long.MAX_VALUE));
     }
 
     /**
@@ -96,13 +134,13 @@ public final class ReserveGate implements WriteGate {
                 blockers.stream().map(blocker -> blocker.topic().topicId()).collect(Collectors.toSet());
         return Stream.concat(
                         blockers.stream(),
-                        fullReserves().stream()
+                        atTheirLimit().stream()
                                 .filter(full ->
                                         !blockerIds.contains(full.topic().topicId())))
                 .toList();
     }
 
-    private List<WriteBlockedTopic> fullReserves() {
+    private List<WriteBlockedTopic> atTheirLimit() {
         return measurements.keySet().stream()
                 .filter(any -> leading.getAsBoolean())
                 .flatMap(topicId -> topics.topic(topicId).flatMap(this::full).stream())
@@ -111,7 +149,7 @@ public final class ReserveGate implements WriteGate {
     }
 
     /**
-     * Measures the topics whose reserves the entries may have filled. Call it on the applier thread, before a new leader
+     * Measures the topics whose limits the entries may have filled. Call it on the applier thread, before a new leader
      * learns from the same entries that it can serve sends.
      */
     public void applied(List<LogEntry> entries) {
@@ -119,7 +157,8 @@ public final class ReserveGate implements WriteGate {
         if (term != appliedTerm) {
             appliedTerm = term;
             measureAll();
-        } else {
+        } else if (!appendedTo.isEmpty() && features.isOn(Feature.RESERVES)) {
+            followShares(entries);
             for (TopicView topic : appendedTo) {
                 if (full(topic).isEmpty() && mayBeFull(topic)) {
                     measure(topic);
@@ -129,11 +168,42 @@ public final class ReserveGate implements WriteGate {
         appendedTo.clear();
     }
 
+    private void followShares(List<LogEntry> entries) {
+        boolean lacksShare = false;
+        for (TopicView topic : appendedTo) {
+            if (topic.reserveBytes() == 0) {
+                grownSinceStep.add(topic.topicId());
+                lacksShare |= !shares.containsKey(topic.topicId());
+            }
+        }
+        bytesSinceStep += entries.stream().mapToLong(LogEntry::frameBytes).sum();
+        if (lacksShare || bytesSinceStep >= pool.get().bytes() / SHARE_STEPS) {
+            grownSinceStep.forEach(topicId -> topics.topic(topicId).ifPresent(this::measure));
+            grownSinceStep.clear();
+            bytesSinceStep = 0;
+            updateShares();
+        }
+    }
+
+    private void updateShares() {
+        shares = pool.get()
+                .refuseShares(
+                        measurements.values().stream().map(Measurement::backlog).toList());
+    }
+
+    private void updateLimits() {
+        updateShares();
+        List<TopicView> reserved = measurements.isEmpty() ? List.of() : topics.withReserve();
+        Map<Integer, Long> fitted = new HashMap<>(pool.get().fittedReserves(reserved));
+        reserved.forEach(topic -> fitted.remove(topic.topicId(), topic.reserveBytes()));
+        reducedReserves = fitted;
+    }
+
     private boolean mayBeFull(TopicView topic) {
         Measurement last = measurements.get(topic.topicId());
         return last == null
-                || last.unreadBytes + queues.appendedBytes(topic.topicId()) - last.appendedBytes
-                        >= topic.reserveBytes();
+                || last.backlog.unreadBytes() + queues.appendedBytes(topic.topicId()) - last.appendedBytes
+                        >= limitBytes(topic);
     }
 
     /**
@@ -145,29 +215,30 @@ public final class ReserveGate implements WriteGate {
             measureAll();
             logChanges();
         } else {
-            fullReserves().forEach(full -> measure(full.topic()));
+            atTheirLimit().forEach(full -> measure(full.topic()));
+            updateLimits();
         }
     }
 
     private void measureAll() {
         measurements
                 .keySet()
-                .removeIf(topicId -> topics.topic(topicId)
-                        .filter(TopicView::rejectsAtReserve)
-                        .isEmpty());
-        topics.withReserve().stream().filter(TopicView::rejectsAtReserve).forEach(this::measure);
+                .removeIf(topicId ->
+                        topics.topic(topicId).filter(TopicView::rejectsWhenFull).isEmpty());
+        if (features.isOn(Feature.RESERVES)) {
+            topics.matching(TopicView::rejectsWhenFull).forEach(this::measure);
+        }
+        updateLimits();
     }
 
     private void measure(TopicView topic) {
         long appendedBytes = queues.appendedBytes(topic.topicId());
-        TopicBacklog backlog = backlogs.of(topic);
-        measurements.put(
-                topic.topicId(), new Measurement(backlog.unreadBytes(), backlog.slowestGroup(), appendedBytes));
+        measurements.put(topic.topicId(), new Measurement(backlogs.of(topic), appendedBytes));
     }
 
     private void logChanges() {
         Set<String> now = new HashSet<>();
-        for (WriteBlockedTopic full : fullReserves()) {
+        for (WriteBlockedTopic full : atTheirLimit()) {
             now.add(full.topic().name());
             if (!logged.contains(full.topic().name())) {
                 log.warn("{}", full.reason());
@@ -175,7 +246,7 @@ public final class ReserveGate implements WriteGate {
         }
         logged.stream()
                 .filter(name -> !now.contains(name))
-                .forEach(name -> log.info("the reserve of the topic is no longer full topic={}", name));
+                .forEach(name -> log.info("the reserve or share of the topic is no longer full topic={}", name));
         logged = now;
     }
 }

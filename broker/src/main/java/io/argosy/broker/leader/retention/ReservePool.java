@@ -18,7 +18,7 @@ import java.util.function.IntToLongFunction;
  */
 public record ReservePool(long bytes, NamespaceReserves namespaces) {
 
-    private static final int LOG_TO_POOL_RATIO = 10;
+    static final int LOG_TO_POOL_RATIO = 10;
 
     /** Returns the size of the pool for a log limit. */
     static long bytesFor(long logBytesMax) {
@@ -39,12 +39,16 @@ public record ReservePool(long bytes, NamespaceReserves namespaces) {
      * Divides the pool between the topics.
      *
      * @param savedBytes returns the size of a topic's saved messages, given its ID
+     * @param overflowBytes the space outside the pool for {@code refuse} topics; at least the size of the pool is used
      */
-    public ReserveAllocation allocate(List<TopicBacklog> backlogs, IntToLongFunction savedBytes) {
-        Map<Integer, Long> reserves = fittedReserves(backlogs);
+    public ReserveAllocation allocate(List<TopicBacklog> backlogs, IntToLongFunction savedBytes, long overflowBytes) {
+        Map<Integer, Long> reserves =
+                fittedReserves(backlogs.stream().map(TopicBacklog::topic).toList());
         return new ReserveAllocation(
                 true,
                 bytes,
+                Math.max(bytes, overflowBytes),
+                refuseShares(backlogs),
                 backlogs.stream()
                         .map(backlog -> {
                             TopicView topic = backlog.topic();
@@ -67,9 +71,8 @@ public record ReservePool(long bytes, NamespaceReserves namespaces) {
      * Returns the reserves by topic ID. If they exceed a namespace's limit or the pool, for example because the log limit
      * was lowered, they are reduced in proportion.
      */
-    private Map<Integer, Long> fittedReserves(List<TopicBacklog> backlogs) {
-        List<TopicView> topics = backlogs.stream()
-                .map(TopicBacklog::topic)
+    Map<Integer, Long> fittedReserves(List<TopicView> all) {
+        List<TopicView> topics = all.stream()
                 .filter(topic -> topic.reserveBytes() > 0 && !topic.isDeleted())
                 .toList();
         Map<String, Long> byNamespace = new HashMap<>();
@@ -84,7 +87,28 @@ public record ReservePool(long bytes, NamespaceReserves namespaces) {
         return reserves;
     }
 
-    private String namespaceOf(TopicView topic) {
+    SharedBudget divide(long budget, List<SharedBudget.Use> uses) {
+        return new SharedBudget(budget, !namespaces.namespaces().isEmpty(), uses);
+    }
+
+    /**
+     * Returns the unread bytes at which each {@code refuse} topic without a reserve rejects sends, by topic ID. These
+     * topics divide a budget of the pool's size.
+     */
+    Map<Integer, Long> refuseShares(List<TopicBacklog> backlogs) {
+        List<SharedBudget.Use> uses = backlogs.stream()
+                .filter(backlog ->
+                        backlog.topic().rejectsWhenFull() && backlog.topic().reserveBytes() == 0)
+                .map(backlog -> new SharedBudget.Use(
+                        backlog.topic().topicId(), namespaceOf(backlog.topic()), backlog.unreadBytes()))
+                .toList();
+        SharedBudget budget = divide(bytes, uses);
+        Map<Integer, Long> shares = new HashMap<>();
+        uses.forEach(use -> shares.put(use.topicId(), budget.shareOf(use.topicId(), use.namespace())));
+        return shares;
+    }
+
+    String namespaceOf(TopicView topic) {
         return namespaces.namespaces().of(topic.name());
     }
 

@@ -58,7 +58,7 @@ public record TopicAtRisk(
             long shareBytes = allocation.shareBytes(topic.topicId());
             boolean isProtected = allocation.isProtected(topic.topicId());
             boolean nearlyFull = !isProtected || backlog.unreadBytes() >= SHARE_USED * shareBytes;
-            boolean matters = topic.rejectsAtReserve() || logUsed >= LOG_USED;
+            boolean matters = topic.rejectsWhenFull() || logUsed >= LOG_USED;
             if (!topic.isDeleted() && backlog.hasUnread() && nearlyFull && matters) {
                 found.add(new TopicAtRisk(
                         backlog, shareBytes, isProtected, consequence(allocation, topic), largest.get()));
@@ -73,7 +73,7 @@ public record TopicAtRisk(
     }
 
     private static Consequence consequence(ReserveAllocation allocation, TopicView topic) {
-        if (topic.rejectsAtReserve()) {
+        if (topic.rejectsWhenFull() && allocation.isProtected(topic.topicId())) {
             return Consequence.REJECTS_SENDS;
         }
         return allocation.holdsLog(topic.topicId()) ? Consequence.BLOCKS_TRIM : Consequence.DELETES_UNREAD;

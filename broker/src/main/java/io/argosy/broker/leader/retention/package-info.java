@@ -8,9 +8,9 @@
  * delete. Unread messages of other topics are deleted, and {@link UnreadDeletionMonitor} reports these losses.
  *
  * <p>{@link ReserveAllocation} decides which topics are protected. A {@code refuse} topic rejects sends once its unread
- * messages fill its reserve ({@link ReserveGate}). If the reserve pool has no room for them, a trim by size stops at those
- * messages. All topics share one log, so later messages of other topics cannot be deleted either, and {@link LogSpaceGate}
- * rejects sends to more and more topics until the slow consumer group catches up or the retention period ends.
+ * messages fill its reserve or share ({@link ReserveGate}), and {@link PendingMessageBudget} limits delayed and half
+ * messages. Only if the disk has no room to save the unread messages of a {@code refuse} topic does a trim by size stop at
+ * them. {@link LogSpaceGate} then rejects sends to more and more topics until the slow consumer group catches up.
  */
 @NullMarked
 package io.argosy.broker.leader.retention;

@@ -6,42 +6,28 @@ import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.pending.PendingMessageTable;
+import io.argosy.broker.state.topic.TopicView;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 /**
  * Decides whether the broker accepts a delayed message or a half message (an uncommitted transactional message). The
  * decision depends on the delivery time, the feature level and how many such messages are already stored.
+ *
+ * @param clockIsCompared whether this replica has compared its clock with the other replicas, so that a wrong clock would
+ *     have been detected
+ * @param budgetProblem returns the error text if a topic has no room for more such messages
  */
 public record DelayedMessageAdmission(
         String brokerGroup,
         FeatureLevel features,
         PendingMessageTable waiting,
         BooleanSupplier clockIsCompared,
-        long messagesMax,
-        long bytesMax) {
+        Function<TopicView, Optional<String>> budgetProblem) {
 
     static final Duration MAX = Duration.ofDays(366);
-
-    /**
-     * The maximum number of stored delayed and uncommitted transactional messages, which bounds their space in each
-     * replica's state store.
-     */
-    private static final long MESSAGES_MAX = 10_000_000;
-
-    private static final long BYTES_MAX = 32L << 30;
-
-    /**
-     * Creates the admission check with the default limits.
-     *
-     * @param clockIsCompared whether this replica has compared its clock with the other replicas, so that a wrong clock
-     *     would have been detected
-     */
-    public DelayedMessageAdmission(
-            String brokerGroup, FeatureLevel features, PendingMessageTable waiting, BooleanSupplier clockIsCompared) {
-        this(brokerGroup, features, waiting, clockIsCompared, MESSAGES_MAX, BYTES_MAX);
-    }
 
     /** Returns whether all replicas support FIFO topics. */
     public boolean mayOrder() {
@@ -69,26 +55,17 @@ public record DelayedMessageAdmission(
                 || !clockIsCompared.getAsBoolean();
     }
 
-    /** Returns an error if the broker currently rejects all delayed and transactional messages. */
-    Optional<BrokerError> closed() {
-        Optional<String> lacks = features.whyDisabled(Feature.DELAY);
-        if (lacks.isPresent()) {
-            return Optional.of(new BrokerError(ErrorCode.UNSUPPORTED, lacks.get()));
-        }
-        PendingMessageTable.Totals totals = waiting.totals();
-        return totals.messages() >= messagesMax || totals.bytes() >= bytesMax
-                ? Optional.of(new BrokerError(
-                        ErrorCode.TOO_MANY_REQUESTS,
-                        totals.messages() + " delayed messages are pending, which is the limit"))
-                : Optional.empty();
+    /** Returns an error if the topic has no room for more delayed and transactional messages. */
+    public Optional<BrokerError> overBudget(TopicView topic) {
+        return budgetProblem.apply(topic).map(text -> new BrokerError(ErrorCode.TOO_MANY_REQUESTS, text));
     }
 
-    /** Returns the error with which a delayed or transactional message is rejected; empty if it is accepted. */
+    /** Returns an error if the delivery time is invalid, or the feature level allows no such messages. */
     public Optional<BrokerError> problem(PendingReleaseCondition until, long nowMillis) {
         return until instanceof PendingReleaseCondition.Time time && time.millis() > nowMillis + MAX.toMillis()
                 ? Optional.of(new BrokerError(
                         ErrorCode.ILLEGAL_DELIVERY_TIME,
                         "the delivery time must be at most " + MAX.toDays() + " days from now"))
-                : closed();
+                : features.whyDisabled(Feature.DELAY).map(text -> new BrokerError(ErrorCode.UNSUPPORTED, text));
     }
 }

@@ -31,7 +31,8 @@ final class UnreadMessageReport {
                 .forEach(full -> response.addFullTopics(FullTopic.newBuilder()
                         .setTopic(full.topic().name())
                         .setGroup(full.group().orElse(""))
-                        .setReserveBytes(full.reserveFull() ? full.topic().reserveBytes() : 0)));
+                        .setIsShare(full.topic().reserveBytes() == 0)
+                        .setReserveBytes(full.limitBytes())));
         leading.topicsAtRisk().stream().limit(ITEMS_MAX).forEach(risk -> response.addTopicsAtRisk(describe(risk)));
     }
 

@@ -151,6 +151,9 @@ public enum Feature {
     /** The state counts the messages that retention deleted unread. */
     DELETION_COUNTS(17, "replicated counts of deleted messages"),
 
+    /** The state counts the delayed and half messages of each topic. */
+    PENDING_BY_TOPIC(17, "per-topic limits on delayed and transactional messages"),
+
     /** A user can have a quota on queues. */
     QUEUE_QUOTAS(17, "quotas on queues");
 

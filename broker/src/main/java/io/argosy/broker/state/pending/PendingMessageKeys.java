@@ -27,6 +27,10 @@ final class PendingMessageKeys {
         return new byte[] {TOTALS};
     }
 
+    static byte[] totalsOf(int topicId) {
+        return ByteBuffer.allocate(5).put(TOTALS).putInt(topicId).array();
+    }
+
     static byte[] ofMessage(long ticket) {
         return ByteBuffer.allocate(9).put(MESSAGE).putLong(ticket).array();
     }

@@ -57,14 +57,31 @@ public final class PendingMessageTable implements CommandApplier {
         OTHER_TOPIC
     }
 
-    /** The number and total size of all delayed and transactional messages that still wait to be enqueued. */
-    public record Totals(long messages, long bytes) {}
+    /** The number and total size of delayed and transactional messages that still wait to be enqueued. */
+    public record Totals(long messages, long bytes) {
+
+        public static final Totals NONE = new Totals(0, 0);
+
+        Totals plus(long moreMessages, long moreBytes) {
+            return new Totals(messages + moreMessages, bytes + moreBytes);
+        }
+
+        byte[] encode() {
+            return ByteBuffer.allocate(16).putLong(messages).putLong(bytes).array();
+        }
+
+        static Totals decode(byte[] value) {
+            ByteBuffer source = ByteBuffer.wrap(value);
+            return new Totals(source.getLong(), source.getLong());
+        }
+    }
 
     private final StateStore store;
     private final FeatureLevel features;
     private final PendingEntryTable entries;
+    private final PendingTopicTotals topicTotals = new PendingTopicTotals();
     private final List<LongConsumer> listeners = new CopyOnWriteArrayList<>();
-    private volatile Totals totals = new Totals(0, 0);
+    private volatile Totals totals = Totals.NONE;
     private volatile Supplier<TicketNumbering> tickets = () -> TicketNumbering.UNCHANGED;
 
     // The per-message rows that have changed but are not written to the store yet. Later log entries that are applied
@@ -85,13 +102,13 @@ public final class PendingMessageTable implements CommandApplier {
     @Override
     public void reload(StateStore source) {
         entries.reload();
+        topicTotals.reload(source);
         changed.clear();
         writes.clear();
         earliestMillis = Long.MAX_VALUE;
         totals = source.get(META, PendingMessageKeys.totals())
-                .map(ByteBuffer::wrap)
-                .map(value -> new Totals(value.getLong(), value.getLong()))
-                .orElse(new Totals(0, 0));
+                .map(Totals::decode)
+                .orElse(Totals.NONE);
     }
 
     /**
@@ -115,6 +132,11 @@ public final class PendingMessageTable implements CommandApplier {
 
     public Totals totals() {
         return totals;
+    }
+
+    /** Returns a live view of the totals by topic ID. It omits the messages from before feature level 17. */
+    public Map<Integer, Totals> totalsByTopic() {
+        return topicTotals.view();
     }
 
     /**
@@ -275,7 +297,8 @@ public final class PendingMessageTable implements CommandApplier {
                 : Optional.empty();
         if (row.isPresent()) {
             entries.add(row.get());
-            count(batch.count(), row.get().pendingBytes());
+            startTopicTotals(logIndex);
+            count(batch.topicId(), logIndex, batch.count(), row.get().pendingBytes());
             return;
         }
         for (int i = 0; i < batch.count(); i++) {
@@ -285,6 +308,7 @@ public final class PendingMessageTable implements CommandApplier {
 
     /** Stores one delayed or transactional message, with its bytes, in its own row of the state store. */
     public void holdAlone(long ticket, PendingMessageBatch batch, int ordinal, long entryTimeMillis) {
+        startTopicTotals(PendingMessage.logIndexOf(ticket));
         PendingReleaseCondition until = batch.until(ordinal);
         boolean half = until instanceof PendingReleaseCondition.Commit;
         add(new PendingMessage(
@@ -301,7 +325,7 @@ public final class PendingMessageTable implements CommandApplier {
     private void add(PendingMessage message) {
         put(message);
         writes.put(keyInIndex(message), new byte[0]);
-        count(1, message.bytes().remaining());
+        count(message.topicId(), message.logIndex(), 1, message.bytes().remaining());
         if (message.state() == State.WAITS) {
             timed(message.dueMillis());
         }
@@ -322,7 +346,7 @@ public final class PendingMessageTable implements CommandApplier {
                 settle(found, row -> row.untrack(found.ordinal()));
             } else {
                 remove(found, found.dueMillis());
-                count(-1, -found.bytes().remaining());
+                count(found.topicId(), found.logIndex(), -1, -found.bytes().remaining());
             }
         });
         return message.isPresent();
@@ -342,7 +366,7 @@ public final class PendingMessageTable implements CommandApplier {
         writes.put(
                 PendingMessageKeys.inIndex(PendingMessageKeys.TIME, ended.expiryMillis(), message.ticket()),
                 new byte[0]);
-        count(-1, -message.bytes().remaining());
+        count(message.topicId(), message.logIndex(), -1, -message.bytes().remaining());
         if (ended.state() == State.WITHDRAWN) {
             // Tell the leader when the record of this cancellation expires, so that the leader deletes the record then.
             // If the transaction was open for over a day, the record has already expired.
@@ -358,7 +382,7 @@ public final class PendingMessageTable implements CommandApplier {
         PendingEntryRow row = entries.change(message.logIndex());
         long bytesBefore = row.pendingBytes();
         how.accept(row);
-        count(-1, row.pendingBytes() - bytesBefore);
+        count(message.topicId(), message.logIndex(), -1, row.pendingBytes() - bytesBefore);
     }
 
     /**
@@ -475,8 +499,15 @@ public final class PendingMessageTable implements CommandApplier {
         earliestMillis = Math.min(earliestMillis, millis);
     }
 
-    private void count(int messages, long bytes) {
-        totals = new Totals(totals.messages + messages, totals.bytes + bytes);
+    private void startTopicTotals(long logIndex) {
+        if (features.isOn(Feature.PENDING_BY_TOPIC)) {
+            topicTotals.startAt(logIndex);
+        }
+    }
+
+    private void count(int topicId, long logIndex, int messages, long bytes) {
+        totals = totals.plus(messages, bytes);
+        topicTotals.add(topicId, logIndex, messages, bytes);
     }
 
     @Override
@@ -485,11 +516,8 @@ public final class PendingMessageTable implements CommandApplier {
         writes.drainTo(batch);
         entries.index(batch, runMillis, this::timed);
         if (changedRows || entries.isChanged()) {
-            byte[] totalBytes = ByteBuffer.allocate(16)
-                    .putLong(totals.messages)
-                    .putLong(totals.bytes)
-                    .array();
-            batch.put(META, PendingMessageKeys.totals(), totalBytes);
+            batch.put(META, PendingMessageKeys.totals(), totals.encode());
+            topicTotals.index(batch);
         }
     }
 

@@ -31,6 +31,8 @@
  * 2, time (8), ticket (8)           empty; time: when the message is due, or its outcome record expires
  * 2, time (8), first ticket (8), 0  a copy of an entry's row; time: when its next message is due, or it expires
  * 3                                 the number of pending messages (8), their bytes (8)
+ * 3, topicId (4)                    the same for one topic, from feature level 17
+ * 3, 0 (4)                          the first log index (8) whose messages are counted by topic
  * 4, time (8), ticket (8)           empty; time: when the half message arrived
  * 4, time (8), first ticket (8), 0  a copy of the row of an entry with open transactions; time: when it arrived
  * 5, log index (8)                  the row of an entry

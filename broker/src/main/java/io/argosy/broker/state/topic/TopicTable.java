@@ -41,6 +41,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -177,9 +178,12 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
 
     /** Returns the topics that have a reserve, in no particular order. Scans all topics. */
     public List<TopicView> withReserve() {
-        return byName.values().stream()
-                .filter(topic -> topic.reserveBytes() > 0)
-                .toList();
+        return matching(topic -> topic.reserveBytes() > 0);
+    }
+
+    /** Returns the topics that pass the test, in no particular order. Scans all topics. */
+    public List<TopicView> matching(Predicate<TopicView> test) {
+        return byName.values().stream().filter(test).toList();
     }
 
     /**

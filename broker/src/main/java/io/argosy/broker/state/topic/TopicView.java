@@ -53,9 +53,9 @@ public record TopicView(
                 .withReserve(Optional.of(TopicReserve.unchecked(reserveBytes)));
     }
 
-    /** Returns whether sends are rejected once the topic's unread messages fill its reserve. */
-    public boolean rejectsAtReserve() {
-        return whenFull == FullLogPolicy.REFUSE && reserveBytes > 0 && !isDeleted();
+    /** Returns whether sends are rejected once the topic's unread messages fill its reserve, or its share if it has none. */
+    public boolean rejectsWhenFull() {
+        return whenFull == FullLogPolicy.REFUSE && !isDeleted();
     }
 
     /**

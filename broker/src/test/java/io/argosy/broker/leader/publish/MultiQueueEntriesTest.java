@@ -36,6 +36,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -121,7 +122,8 @@ class MultiQueueEntriesTest {
     void aRequestThatSharesEntriesCountsAsASendForThePacingOfReleases() {
         PublishTopicResolver door =
                 LeaderFixture.topicDoor(leader.proposals, leader.topics, leader.autoCreate, leader.gate, leader.clock);
-        DelayedMessageAdmission delays = new DelayedMessageAdmission("g1", leader.features, leader.waiting, () -> true);
+        DelayedMessageAdmission delays =
+                new DelayedMessageAdmission("g1", leader.features, leader.waiting, () -> true, any -> Optional.empty());
 
         publish(new CompactBatchPublisher(leader.proposals, door, leader.features, delays, leader.clock), round(1));
 

@@ -24,4 +24,22 @@ class LogCapacityTest {
         assertThat(room.logBytesMax(1000, 0)).isEqualTo(1090);
         assertThat(room.logBytesMax(600, 400)).isEqualTo(1050);
     }
+
+    @Test
+    void theOverflowSpaceIsHalfOfTheUnclaimedDiskUpToTheLimitOfTheLog() {
+        LogCapacity disk = (logBytes, spareBytes) -> 1000;
+
+        assertThat(new LogSizeLimit(0, disk).overflowBytes(0, 0)).isEqualTo(500);
+        assertThat(new LogSizeLimit(100, disk).overflowBytes(0, 0)).isEqualTo(100);
+        assertThat(new LogSizeLimit(400, disk).overflowBytes(0, 0)).isEqualTo(200);
+        assertThat(new LogSizeLimit(Long.MAX_VALUE, disk).overflowBytes(0, 0)).isZero();
+    }
+
+    @Test
+    void theAdviceNamesTheSettingOnlyIfItIsTheLimit() {
+        LogCapacity disk = (logBytes, spareBytes) -> 1000;
+
+        assertThat(new LogSizeLimit(0, disk).limit()).startsWith("disk full").doesNotContain("raft.maxBytes");
+        assertThat(new LogSizeLimit(100, disk).limit()).contains("raft.maxBytes");
+    }
 }

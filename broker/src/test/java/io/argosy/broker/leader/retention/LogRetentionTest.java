@@ -635,7 +635,7 @@ class LogRetentionTest {
 
     /** One log for all: a group that stands still may cost the other topics their room, but says so. */
     @Test
-    void aFullLogNamesWhoStandsInTheWay() {
+    void aFullLogTellsProducersTheCauseAndOnlyOperatorsTheNames() {
         createTopic("kept", Duration.ofDays(3));
         createTopic("others", Duration.ofDays(3));
         LogRetention retention = retention(100 * MESSAGE_BYTES);
@@ -647,7 +647,11 @@ class LogRetentionTest {
 
         assertThat(retention.gate().closed())
                 .hasValueSatisfying(reason -> assertThat(reason)
-                        .contains("log full", "raft.maxBytes", "all topics", "topic kept", "group slow"));
+                        .contains("log full", "raft.maxBytes", "all topics", "--when-full refuse")
+                        .doesNotContain("kept", "slow"));
+        assertThat(retention.gate().fullTopics())
+                .singleElement()
+                .satisfies(full -> assertThat(full.reason()).contains("topic kept", "group slow"));
     }
 
     @Test
@@ -696,5 +700,27 @@ class LogRetentionTest {
 
         assertThat(retention.gate().fullTopics()).isEmpty();
         assertThat(leader.queues.minOffset(1, 0)).isPositive();
+    }
+
+    /** An offset reset, a new consumer group or a change to {@code refuse} leaves such a backlog. */
+    @Test
+    void aBacklogFarAboveItsShareIsSavedIfTheDiskHasRoom() {
+        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
+        createTopic("kept", Duration.ofDays(3));
+        createTopic("others", Duration.ofDays(3));
+        LogRetention retention =
+                retention(new LogSizeLimit(400 * MESSAGE_BYTES, LogCapacity.fixed(1200 * MESSAGE_BYTES)));
+        publish(1, 250, MESSAGE_BYTES);
+        leader.commit(Consumers.read("slow", 1, 0, 0));
+
+        for (int i = 0; i < 400; i++) {
+            publish(2, 1, MESSAGE_BYTES);
+            retention.check();
+            retention.check();
+            assertThat(retention.gate().closed()).isEmpty();
+        }
+
+        assertThat(leader.queues.firstInLog(1, 0)).isEqualTo(250);
+        assertThat(leader.queues.minOffset(1, 0)).isZero();
     }
 }

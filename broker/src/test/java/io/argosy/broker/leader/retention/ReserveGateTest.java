@@ -6,6 +6,7 @@ import static io.argosy.broker.state.command.FullLogPolicy.REFUSE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.leader.access.NamespaceReserves;
 import io.argosy.broker.leader.consume.Consumers;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.DeleteTopic;
@@ -16,8 +17,10 @@ import io.argosy.broker.state.command.TopicReserve;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.name.Namespaces;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -34,7 +37,8 @@ class ReserveGateTest {
     private final LogSpaceGate logSpace =
             new LogSpaceGate(leader.raft, RetentionConfig.of(LogCapacity.fixed(100), 1), Optional::empty);
     private boolean leading = true;
-    private final ReserveGate gate = new ReserveGate(leader.state, backlogs, logSpace, () -> leading);
+    private ReservePool pool = new ReservePool(64L * MESSAGE_BYTES, NamespaceReserves.NONE);
+    private final ReserveGate gate = new ReserveGate(leader.state, backlogs, () -> pool, logSpace, () -> leading);
 
     @BeforeEach
     void start() {
@@ -112,7 +116,7 @@ class ReserveGateTest {
     @Test
     void aRestartedReplicaKnowsAFullReserveFromItsFirstAppliedEntry() {
         send("ledger", 100);
-        ReserveGate restarted = new ReserveGate(leader.state, backlogs, logSpace, () -> true);
+        ReserveGate restarted = new ReserveGate(leader.state, backlogs, () -> pool, logSpace, () -> true);
 
         restarted.applied(leader.raft.entries().subList(0, 1));
 
@@ -134,7 +138,8 @@ class ReserveGateTest {
     @Test
     void onlyTheLeaderReportsFullTopicsAndOnlyWhileTheyExist() {
         send("ledger", 100);
-        assertThat(gate.fullTopics()).containsExactly(new WriteBlockedTopic(topic("ledger"), Optional.empty(), true));
+        assertThat(gate.fullTopics())
+                .containsExactly(new WriteBlockedTopic(topic("ledger"), Optional.empty(), RESERVE));
 
         leading = false;
         assertThat(gate.fullTopics()).isEmpty();
@@ -165,12 +170,63 @@ class ReserveGateTest {
         assertThat(rejectingAt(85, false)).containsExactly("blocker");
         assertThat(rejectingAt(85, true)).containsExactly("blocker", "clicks");
         assertThat(rejection("clicks").orElseThrow())
-                .contains("topic clicks", "85%", "only topics with a reserve", "topic blocker", "group slow");
+                .contains("topic clicks", "85%", "only topics with a reserve", "cluster status")
+                .doesNotContain("blocker", "slow");
         assertThat(rejectingAt(90, true)).containsExactly("blocker", "clicks", "ledger");
         assertThat(rejectingAt(84, true)).containsExactly("blocker", "clicks");
         assertThat(rejectingAt(82, true)).containsExactly("blocker");
 
         logSpace.trimPlanned(List.of(), true, 0.87);
         assertThat(rejection("blocker").or(() -> rejection("clicks"))).isEmpty();
+    }
+
+    @Test
+    void aTopicWithoutAReserveRejectsAtItsShareLosesNothingAndBlocksNoTrim() {
+        LogRetention retention =
+                leader.retention(640 * MESSAGE_BYTES, 10 * MESSAGE_BYTES, (deleted, full, then) -> then.run());
+        ReservedTopics.create(leader, "merger", REFUSE, 0);
+        ReservedTopics.create(leader, "clicks", DELETE_OLDEST, 0);
+        read("merger", 0);
+
+        assertThat(send("merger", 500)).isEqualTo(48);
+        assertThat(rejection("merger").orElseThrow()).contains("group slow", "share of 468KiB");
+        for (int i = 0; i < 200; i++) {
+            assertThat(send("clicks", 4)).isEqualTo(4);
+            retention.check();
+            assertThat(retention.gate().fullTopics()).isEmpty();
+        }
+
+        assertThat(leader.queues.firstInLog(topic("merger").topicId(), 0)).isEqualTo(48);
+        assertThat(leader.queues.minOffset(topic("merger").topicId(), 0)).isZero();
+        read("merger", 48);
+        gate.check();
+        assertThat(send("merger", 500)).isEqualTo(48);
+    }
+
+    @Test
+    void topicsOfOneNamespaceThatGrowTogetherLeaveAShareForAnother() {
+        pool = new ReservePool(pool.bytes(), new NamespaceReserves(Namespaces.of(List.of("shop", "bank")), Map.of()));
+        List.of("shop%0", "shop%1", "shop%2", "shop%3", "bank%events")
+                .forEach(name -> ReservedTopics.create(leader, name, REFUSE, 0));
+        int sent = 0;
+        for (int i = 0; i < 200; i++) {
+            sent += send("shop%" + i % 4, 1);
+        }
+        read("bank%events", 0);
+
+        assertThat(sent).isBetween(40, 52);
+        assertThat(send("bank%events", 100)).isBetween(9, 14);
+        assertThat(rejection("bank%events").orElseThrow())
+                .contains("another namespace")
+                .doesNotContain("shop", "slow");
+    }
+
+    @Test
+    void aReserveThatNoLongerFitsThePoolRejectsAtItsReducedSize() {
+        assertThat(send("ledger", 1)).isOne();
+        pool = new ReservePool(RESERVE / 2, NamespaceReserves.NONE);
+        gate.check();
+
+        assertThat(send("ledger", 100)).isEqualTo(4);
     }
 }

@@ -82,7 +82,7 @@ class ReservePoolTest {
 
     private ReserveAllocation allocate(long poolBytes) {
         return new ReservePool(poolBytes, new NamespaceReserves(Namespaces.of(List.of("a", "b")), limits))
-                .allocate(topics.stream().map(Topic::backlog).toList(), id -> topics.get(id - 1).saved);
+                .allocate(topics.stream().map(Topic::backlog).toList(), id -> topics.get(id - 1).saved, 0);
     }
 
     private static List<String> names(List<TopicBacklog> backlogs) {
@@ -149,13 +149,13 @@ class ReservePoolTest {
     }
 
     @Test
-    void onlyTheExcessOfTopicsThatRejectAtTheirReserveGoesBeyondThePool() {
+    void onlyTheExcessOfTopicsThatRefuseGoesBeyondThePool() {
         forRandomTopics(random -> {
             ReserveAllocation allocation = allocate();
             long excess = 0;
             for (Topic topic : topics) {
-                if (topic.backlog().topic().rejectsAtReserve() && allocation.isProtected(topic.id)) {
-                    excess += Math.max(0, topic.unread - allocation.shareBytes(topic.id));
+                if (topic.backlog().topic().rejectsWhenFull() && allocation.isProtected(topic.id)) {
+                    excess += Math.max(0, topic.unread - (topic.reserve > 0 ? allocation.shareBytes(topic.id) : 0));
                 }
             }
             long saved = allocation.planTrim(TRIM_INDEX).toSave().stream()

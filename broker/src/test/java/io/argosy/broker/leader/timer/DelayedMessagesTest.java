@@ -727,7 +727,7 @@ class DelayedMessagesTest implements LeadershipView {
         DelayedMessageRecaller call = new DelayedMessageRecaller(
                 leader.proposals,
                 new TopicAccessChecker(leader.topics, ALLOW_ALL),
-                new DelayedMessageAdmission("g1", leader.features, leader.waiting, () -> true),
+                new DelayedMessageAdmission("g1", leader.features, leader.waiting, () -> true, any -> Optional.empty()),
                 leader.clock);
         LeaderRpcHandler.reading(RecallMessageRequest.parser(), ProducerRpcMethods.recallMessage(call))
                 .handle(

@@ -21,10 +21,9 @@ final class FullLogPolicyOption {
             paramLabel = "WHAT",
             converter = Converter.class,
             completionCandidates = Completions.class,
-            description =
-                    "What the broker does when the log is full and the topic's unread messages exceed its share of the reserve pool. '"
-                            + DELETE_OLDEST + "' (default) deletes the oldest messages. '" + REFUSE
-                            + "' keeps the unread messages and rejects new ones")
+            description = "What the broker does when the topic's unread messages exceed its reserve or share. '"
+                    + DELETE_OLDEST + "' (default) deletes the oldest messages once the log is full. '" + REFUSE
+                    + "' keeps the unread messages and rejects new ones")
     private WhenFull wanted = WhenFull.WHEN_FULL_UNSPECIFIED;
 
     /** Returns the selected policy, or UNSPECIFIED if the option was omitted. */

@@ -84,7 +84,9 @@ public final class UnreadRetentionIssues {
         String amounts = TextFormatting.size(risk.getUnreadBytes()) + " unread; its share is "
                 + TextFormatting.size(risk.getShareBytes());
         String what = switch (risk.getConsequence()) {
-            case CONSEQUENCE_REJECTS_SENDS -> "will reject new messages when its reserve is full (" + amounts + ").";
+            case CONSEQUENCE_REJECTS_SENDS ->
+                "will reject new messages when its reserve is full, or its share if it has no reserve (" + amounts
+                        + ").";
             case CONSEQUENCE_BLOCKS_TRIM ->
                 protection(risk, amounts)
                         + " Without protection, its unread messages keep a full log from being trimmed, and all topics then reject new messages.";
@@ -149,7 +151,8 @@ public final class UnreadRetentionIssues {
         String unread = "the messages that "
                 + (hasGroup ? "consumer group " + full.getGroup() + " has not read" : "no consumer group has read");
         String cause = reserveFull
-                ? unread + " fill its reserve of " + TextFormatting.size(full.getReserveBytes())
+                ? unread + " fill its " + (full.getIsShare() ? "share" : "reserve") + " of "
+                        + TextFormatting.size(full.getReserveBytes())
                 : "it must keep " + unread;
         return new HealthIssue(
                 HealthIssueKind.TOPIC_FULL,

@@ -1,0 +1,86 @@
+package io.argosy.broker.state.pending;
+
+import static io.argosy.broker.state.store.StateStore.Family.META;
+
+import io.argosy.broker.state.pending.PendingMessageTable.Totals;
+import io.argosy.broker.state.store.StateStore;
+import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The totals of each topic's pending messages. Messages from before feature level 17 are left out, because finding their
+ * topics would mean reading all of them. The applier thread writes; any thread may read {@link #view}.
+ */
+final class PendingTopicTotals {
+
+    private static final long NOT_STARTED = Long.MAX_VALUE;
+
+    /** Topic IDs start at 1, which leaves this key for {@link #firstIndex}. */
+    private static final byte[] FIRST_INDEX_KEY = PendingMessageKeys.totalsOf(0);
+
+    private final Map<Integer, Totals> byTopic = new ConcurrentHashMap<>();
+    private final Set<Integer> unwritten = new HashSet<>();
+
+    /** The first log entry whose messages are counted. */
+    private long firstIndex = NOT_STARTED;
+
+    private long writtenFirstIndex = NOT_STARTED;
+
+    void reload(StateStore store) {
+        byTopic.clear();
+        unwritten.clear();
+        firstIndex = store.get(META, FIRST_INDEX_KEY)
+                .map(value -> ByteBuffer.wrap(value).getLong())
+                .orElse(NOT_STARTED);
+        writtenFirstIndex = firstIndex;
+        store.scan(META, PendingMessageKeys.totalsOf(1), PendingMessageKeys.totalsOf(-1), (key, value) -> {
+            byTopic.put(ByteBuffer.wrap(key).getInt(1), Totals.decode(value));
+            return true;
+        });
+    }
+
+    Map<Integer, Totals> view() {
+        return Collections.unmodifiableMap(byTopic);
+    }
+
+    /** Counts the messages of this log entry and of all later ones. */
+    void startAt(long logIndex) {
+        firstIndex = Math.min(firstIndex, logIndex);
+    }
+
+    /** @param logIndex the log entry with which the messages were sent */
+    void add(int topicId, long logIndex, int messages, long bytes) {
+        if (logIndex >= firstIndex) {
+            Totals after = byTopic.getOrDefault(topicId, Totals.NONE).plus(messages, bytes);
+            if (after.messages() == 0) {
+                byTopic.remove(topicId);
+            } else {
+                byTopic.put(topicId, after);
+            }
+            unwritten.add(topicId);
+        }
+    }
+
+    void index(StateStore.Batch batch) {
+        if (firstIndex != writtenFirstIndex) {
+            writtenFirstIndex = firstIndex;
+            batch.put(
+                    META,
+                    FIRST_INDEX_KEY,
+                    ByteBuffer.allocate(8).putLong(firstIndex).array());
+        }
+        for (int topicId : unwritten) {
+            Totals totals = byTopic.get(topicId);
+            if (totals == null) {
+                batch.delete(META, PendingMessageKeys.totalsOf(topicId));
+            } else {
+                batch.put(META, PendingMessageKeys.totalsOf(topicId), totals.encode());
+            }
+        }
+        unwritten.clear();
+    }
+}

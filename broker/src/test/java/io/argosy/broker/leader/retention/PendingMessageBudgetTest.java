@@ -1,0 +1,159 @@
+package io.argosy.broker.leader.retention;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.leader.access.NamespaceReserves;
+import io.argosy.broker.state.command.CancelPendingMessage;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.command.PendingReleaseCondition;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.command.StorePendingMessages;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.pending.PendingMessageTable;
+import io.argosy.broker.state.pending.PendingMessageTable.Totals;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.name.Namespaces;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+final class PendingMessageBudgetTest {
+
+    private static final int BYTES = 10_000;
+    /** A log whose quarter holds 64 messages. */
+    private static final int LOG_BYTES = 256 * BYTES;
+
+    private final InMemoryStateStore store = new InMemoryStateStore();
+    private final LeaderFixture leader = new LeaderFixture(store);
+    private final long now = leader.clock.millis();
+    private ReservePool pool = new ReservePool(ReservePool.bytesFor(LOG_BYTES), NamespaceReserves.NONE);
+    private PendingMessageBudget budget = new PendingMessageBudget(leader.state, () -> pool, leader.clock);
+    private PendingReleaseCondition until = new PendingReleaseCondition.Time(now + 60_000);
+
+    private void raiseTo(Feature feature) {
+        leader.commit(new RaiseFeatureLevel(now, feature.level()));
+    }
+
+    private TopicView topic(String name) {
+        if (leader.topics.topic(name).isEmpty()) {
+            leader.commit(new CreateTopic(now, name, 1, Duration.ofDays(3)));
+        }
+        return leader.topics.topic(name).orElseThrow();
+    }
+
+    private PublishBatch message(String name) {
+        return new PublishBatch.Builder(topic(name).topicId(), 0, now, ClientHash.NONE, 1, BYTES)
+                .add(ByteBuffer.allocate(BYTES), 0, BYTES, 0)
+                .build();
+    }
+
+    private long hold(String name) {
+        return PendingMessage.ticket(
+                leader.commit(new StorePendingMessages(now, List.of(until), message(name), "")), 0);
+    }
+
+    /** Sends messages until one is rejected, and returns how many were accepted. */
+    private int flood(String name) {
+        int sent = 0;
+        for (; sent < 500 && budget.problem(topic(name)).isEmpty(); sent++) {
+            var unused = hold(name);
+        }
+        return sent;
+    }
+
+    @Test
+    void aFloodStopsAtItsShareAndSurvivesTrimsThatRejectNoOtherSend() {
+        raiseTo(Feature.PENDING_BY_TOPIC);
+        LogRetention retention = leader.retention(LOG_BYTES, 4 * BYTES, (deleted, full, then) -> then.run());
+
+        assertThat(flood("reminders")).isEqualTo(48);
+        for (int i = 0; i < 300; i++) {
+            leader.commit(message("payments"));
+            retention.check();
+            assertThat(retention.gate().closed()).isEmpty();
+        }
+
+        assertThat(leader.waiting.totalsByTopic()).isEqualTo(Map.of(1, new Totals(48, 48 * BYTES)));
+        until = new PendingReleaseCondition.Commit();
+        assertThat(flood("payments")).isEqualTo(12);
+        assertThat(budget.problem(topic("payments")).orElseThrow())
+                .contains("topic payments", "delayed and transactional", "share")
+                .doesNotContain("reminders");
+    }
+
+    @Test
+    void theNumberOfMessagesIsLimitedToo() {
+        raiseTo(Feature.PENDING_BY_TOPIC);
+        budget = new PendingMessageBudget(leader.state, () -> pool, leader.clock, 16);
+
+        assertThat(flood("reminders")).isEqualTo(12);
+        assertThat(flood("payments")).isEqualTo(3);
+    }
+
+    @Test
+    void manyTopicsOfOneNamespaceLeaveRoomForAnother() {
+        raiseTo(Feature.PENDING_BY_TOPIC);
+        pool = new ReservePool(pool.bytes(), new NamespaceReserves(Namespaces.of(List.of("shop", "bank")), Map.of()));
+        int sent = 0;
+        for (int i = 0; i < 20; i++) {
+            sent += flood("shop%t" + i);
+        }
+
+        assertThat(sent).isEqualTo(48);
+        assertThat(flood("bank%payments")).isEqualTo(9);
+    }
+
+    @Test
+    void messagesAboveALoweredLimitStayAndStopOnlyTheirTopic() {
+        raiseTo(Feature.PENDING_BY_TOPIC);
+        assertThat(flood("reminders")).isEqualTo(48);
+
+        pool = new ReservePool(pool.bytes() / 2, NamespaceReserves.NONE);
+
+        assertThat(flood("reminders")).isZero();
+        assertThat(flood("payments")).isEqualTo(6);
+    }
+
+    @Test
+    void messagesFromBeforeTheUpgradeCountForNoTopicAndTheTotalsSurviveARestart() {
+        raiseTo(Feature.RESERVES);
+        long old = hold("reminders");
+        assertThat(flood("reminders")).isEqualTo(63);
+        assertThat(leader.waiting.totalsByTopic()).isEmpty();
+
+        raiseTo(Feature.PENDING_BY_TOPIC);
+        long recent = hold("reminders");
+        assertThat(flood("reminders")).isEqualTo(11);
+        leader.waiting.reload(store);
+        leader.commit(new CancelPendingMessage(now, old, 1));
+        leader.commit(new CancelPendingMessage(now, recent, 1));
+
+        assertThat(new PendingMessageTable(store, leader.features)
+                        .totalsByTopic()
+                        .get(1))
+                .extracting(Totals::messages)
+                .isEqualTo(11L);
+    }
+
+    @Test
+    void onlyAPermanentDeletionOfATopicFreesItsShare() {
+        raiseTo(Feature.PENDING_BY_TOPIC);
+        assertThat(flood("purged")).isEqualTo(48);
+        assertThat(flood("restorable")).isEqualTo(12);
+        leader.commit(new DeleteTopic(now, "purged"));
+        leader.commit(new DeleteTopic(now, "restorable", now + 1000));
+
+        new OrphanedMessageCanceler(leader.state, leader.proposals, budget::isScarce, leader.clock).check();
+
+        assertThat(leader.waiting.totalsByTopic()).containsOnlyKeys(2);
+        assertThat(flood("payments")).isEqualTo(39);
+    }
+}
