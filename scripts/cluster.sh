@@ -574,6 +574,9 @@ wait_for_route() {
   done
 }
 
+# fenced NAME: succeeds if the replica was handed over or taken over. It must keep running, so that this can be undone.
+fenced() { http_get "$(ops_port_of "$1")" /readyz | grep '^backup: ' >&2; }
+
 # wait_for_members NAME...: waits until every replica that the broker group needs is ready.
 wait_for_members() {
   local pending=$* name still end=$((SECONDS + 60)) ask_at=$((SECONDS + 5))
@@ -581,7 +584,7 @@ wait_for_members() {
     still=''
     for name in $pending; do
       [ -n "$(running "$name")" ] || died "$name"
-      [ "$(http_status "$(ops_port_of "$name")" /readyz)" = 200 ] || still="$still $name"
+      [ "$(http_status "$(ops_port_of "$name")" /readyz)" = 200 ] || fenced "$name" || still="$still $name"
     done
     pending=$still
     if [ -n "$pending" ] && [ $SECONDS -ge $ask_at ]; then

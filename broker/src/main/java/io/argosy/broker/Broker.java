@@ -50,6 +50,8 @@ public final class Broker implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(Broker.class);
 
+    private static final String FENCE_CHECK = "backup";
+
     /**
      * How long a caller of this class waits for a task that it has handed to one of the broker's background threads.
      */
@@ -131,6 +133,7 @@ public final class Broker implements AutoCloseable {
                                 ground.prover,
                                 ground.clock)));
         membership.ifPresent(MembershipAgent::start);
+        replica.readiness.check(FENCE_CHECK, layer.proposals().fence()::problem);
         registerReadiness(replica, ports, registration.registrar, membership, lifecycle);
 
         clientAddress = config.listen().client().withPort(ports.plane.port());
@@ -292,7 +295,8 @@ public final class Broker implements AutoCloseable {
         return new ClusterReadiness.ReplicaState(
                 config.group(),
                 config.replica(),
-                replica.readiness.problems().isEmpty(),
+                // A fenced cluster must finish starting, so that an operator can cancel the hand-over.
+                replica.readiness.problems().keySet().stream().allMatch(FENCE_CHECK::equals),
                 replica.node.status().leading(),
                 replica.state.features().current());
     }

@@ -29,7 +29,7 @@ public final class ClusterReadiness {
     /**
      * The state of one running replica.
      *
-     * @param ready the result of {@code /readyz}: the replica knows a leader and has applied its log
+     * @param ready the result of {@code /readyz} apart from a fence: the replica knows a leader and has applied its log
      */
     public record ReplicaState(String group, int id, boolean ready, boolean leading, int featureLevel) {}
 

@@ -69,7 +69,7 @@ public record ReplicatedState(
         ClusterSettingsApplier settings = new ClusterSettingsApplier(store);
         AuditLog changes = new AuditLog(store);
         ConsumerMetadataTable consumers = new ConsumerMetadataTable(store);
-        BackupTable backup = new BackupTable(store);
+        BackupTable backup = new BackupTable(store, features);
         queues.onTrim(backup::trimmed);
         RestoreApplier restores = new RestoreApplier(store, progress, backup);
         waiting.numberTicketsWith(restores::tickets);

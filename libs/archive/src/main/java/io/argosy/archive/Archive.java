@@ -57,13 +57,22 @@ public final class Archive {
      */
     public List<Timeline> timelines() throws IOException {
         List<Timeline> timelines = new ArrayList<>();
-        for (Journal journal : journals()) {
-            if (!journal.isExpired()) {
-                open(journal).ifPresent(timelines::add);
-            }
+        for (UUID id : timelineIds()) {
+            timeline(id).ifPresent(timelines::add);
         }
         timelines.sort(Comparator.comparingLong(timeline -> timeline.head().createdMillis()));
         return timelines;
+    }
+
+    /** Returns the IDs of the timelines that have not been deleted, including unreadable and incomplete timelines. */
+    public List<UUID> timelineIds() throws IOException {
+        List<UUID> ids = new ArrayList<>();
+        for (Journal journal : journals()) {
+            if (!journal.isExpired()) {
+                ids.add(journal.layout().timeline());
+            }
+        }
+        return ids;
     }
 
     /**
@@ -362,7 +371,7 @@ public final class Archive {
         if (created) {
             throw new ArchiveException("The backup store overwrote an existing object instead of rejecting the write,"
                     + " so two writers could corrupt the backup. Set backup.s3.createOnlyHeader to the header that"
-                    + " this store supports.");
+                    + " this store supports. Some stores ignore that header if the bucket has ever had versioning.");
         }
     }
 

@@ -232,7 +232,8 @@ public final class JournalWriter {
         });
     }
 
-    synchronized CommitResult commitWithdrawal(long nowMillis) throws IOException {
+    /** Appends a record without a {@link HandOverMark}. */
+    public synchronized CommitResult commitWithdrawal(long nowMillis) throws IOException {
         return commit(
                 nowMillis, head -> append(head, head.catalog().withHandOverIndex(OptionalLong.empty()), nowMillis));
     }

@@ -22,7 +22,9 @@ class HandOverMarkTest {
 
     @BeforeEach
     void begin(@TempDir Path scratch) throws IOException {
-        sample = new SampleArchive(store, ArchiveKeys.NONE, "g1", scratch).append(5).checkpoint(4, 1);
+        sample = new SampleArchive(store, ArchiveKeys.NONE, "g1", scratch)
+                .append(5)
+                .checkpoint(4, 1);
     }
 
     @Test

@@ -65,7 +65,8 @@ class JournalWriterTest {
     @Test
     void timelineWhoseUsersAreMissingCanBeForked() throws IOException {
         sample.append(5).checkpoint(5, 1).users(5, "alice");
-        store.delete(sample.writer.head().catalog().users().orElseThrow().object().key());
+        store.delete(
+                sample.writer.head().catalog().users().orElseThrow().object().key());
 
         assertThat(sample.takeOver(5).timeline().newestUsers()).isEmpty();
     }

@@ -6,6 +6,7 @@ import io.argosy.archive.CheckpointUpload;
 import io.argosy.archive.ChunkRef;
 import io.argosy.archive.CommitResult;
 import io.argosy.archive.ExpiredTimelineException;
+import io.argosy.archive.HandOverMark;
 import io.argosy.archive.JournalHead;
 import io.argosy.archive.JournalWriter;
 import io.argosy.archive.LogPosition;
@@ -17,6 +18,7 @@ import io.argosy.broker.state.command.BackupProgress;
 import io.argosy.broker.state.command.BackupTimeline;
 import io.argosy.broker.state.command.RecordBackupProgress;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftNode.TrimmedException;
 import java.io.IOException;
@@ -69,6 +71,7 @@ final class ArchiveSession {
     private final TaskSlot journal;
 
     private final TaskSlot barrier;
+    private final OverwriteCheck overwrites;
 
     private Phase phase;
     private Optional<OpenJournal> open = Optional.empty();
@@ -101,6 +104,7 @@ final class ArchiveSession {
         this.reporter = initial.timeline().map(timeline -> new ProgressReporter(context, timeline.id()));
         this.journal = new TaskSlot(context);
         this.barrier = new TaskSlot(context);
+        this.overwrites = new OverwriteCheck(context);
         Phase first = initial.timeline().filter(starter::isOwn).isPresent() ? Phase.OPENING : Phase.CHOOSING;
         this.phase = initial.mode().isArchiving() ? first : Phase.DISABLED;
         this.status = currentStatus();
@@ -113,6 +117,9 @@ final class ArchiveSession {
 
     /** Starts every backup task that is due and can run now. */
     void advance() {
+        if (phase != Phase.SEALED && context.dependencies.fence().mode() == BackupState.Mode.TAKEN_OVER) {
+            sealed();
+        }
         switch (phase) {
             case DISABLED -> starter.watchForTakeOver();
             case CHOOSING -> starter.advance();
@@ -138,7 +145,7 @@ final class ArchiveSession {
 
     private void openJournal() {
         if (journal.isReady()) {
-            journal.run("open the journal", this::resumeOrBegin, next -> next.run());
+            journal.run("open the journal in the store", this::resumeOrBegin, next -> next.run());
         }
     }
 
@@ -171,9 +178,13 @@ final class ArchiveSession {
                     + " broker. If the backup is lost, run 'argosy backup reset'");
         }
         long inheritedIndex = initial.progress().archivedIndex();
+        if (resumed.isEmpty()) {
+            starter.readOwners().requireOwn();
+        }
         JournalWriter writer;
         if (resumed.isPresent()) {
             writer = resumed.get();
+            fenceIfTakenOver(writer.head());
         } else if (inheritedIndex > 0) {
             writer = archive.fork(
                     timeline.id(), owner, initial.parent().orElseThrow().timeline(), inheritedIndex, context.millis());
@@ -219,6 +230,11 @@ final class ArchiveSession {
         }
     }
 
+    /** Callable from any thread. */
+    private void fenceIfTakenOver(JournalHead head) {
+        StoreOwners.fenceIfTakenOver(head, context.dependencies.fence());
+    }
+
     private static boolean isFenced(JournalHead head) {
         return head.seal().filter(seal -> seal.reason() != Seal.Reason.RESET).isPresent();
     }
@@ -236,7 +252,8 @@ final class ArchiveSession {
                     "read the journal",
                     () -> {
                         try {
-                            return isFenced(writer.refresh());
+                            fenceIfTakenOver(writer.refresh());
+                            return isFenced(writer.head());
                         } catch (ExpiredTimelineException e) {
                             return true;
                         }
@@ -335,6 +352,7 @@ final class ArchiveSession {
         boolean handingOver = initial.mode() == BackupState.Mode.HANDING_OVER;
         boolean urgent = handingOver || context.dependencies.retentionWaits().getAsBoolean();
         pipeline.advance(urgent);
+        overwrites.advance(parts.writer.head().timeline());
         // Never upload a checkpoint (a state snapshot) while expired backup objects are being deleted. The new
         // checkpoint may reuse objects of an older checkpoint, and those could be among the deleted ones.
         parts.checkpoints.advance(progress, !parts.maintenance.isExpiring());
@@ -380,6 +398,11 @@ final class ArchiveSession {
                     "store the users",
                     () -> writer.commitUsers(index, users.get().encode(), context.millis()),
                     () -> archivedUsers = users);
+        } else if (lacksMark() && isHandOverUploaded()) {
+            commit("mark the hand-over", () -> writer.commitHandOverMark(context.millis()), report::changed);
+        } else if (initial.mode() == BackupState.Mode.ON && mark().isPresent()) {
+            // An operator has lifted the fence while the store was unreachable.
+            commit("withdraw the hand-over mark", () -> writer.commitWithdrawal(context.millis()), report::changed);
         } else if (checkpoint.isPresent()) {
             // Try only once to add this checkpoint (a state snapshot) to the backup, so that repeated failures cannot
             // block the backup of log entries.
@@ -426,6 +449,7 @@ final class ArchiveSession {
                         // If an earlier, failed request has loaded journal records that this session has not checked
                         // yet, report a conflict instead of running the request.
                         CommitResult result = writer.head().number() == number ? request.call() : CommitResult.CONFLICT;
+                        fenceIfTakenOver(writer.head());
                         return () -> committed(writer, result, done);
                     } catch (ExpiredTimelineException e) {
                         return this::sealed;
@@ -451,13 +475,32 @@ final class ArchiveSession {
         reporter.orElseThrow().changed();
     }
 
-    private BackupStatus currentStatus() {
-        Optional<String> stall =
-                divergence.or(starter::problem).or(journal::problem).or(() -> chunks.flatMap(ChunkPipeline::problem));
-        boolean handedOver = handOverIndex.isPresent()
+    private boolean isHandOverUploaded() {
+        return handOverIndex.isPresent()
                 && progress.archivedIndex() >= handOverIndex.getAsLong()
                 && accepted.filter(head -> head.isRestorable(head.last().index()))
                         .isPresent();
+    }
+
+    private boolean lacksMark() {
+        return mark().isEmpty() && context.dependencies.state().features().isOn(Feature.HAND_OVER_MARK);
+    }
+
+    private Optional<HandOverMark> mark() {
+        return accepted.filter(head -> head.handOverIndex().isPresent())
+                .map(head -> new HandOverMark(
+                        context.dependencies.fence().group(),
+                        head.timeline(),
+                        head.handOverIndex().getAsLong()));
+    }
+
+    private BackupStatus currentStatus() {
+        Optional<String> stall = divergence
+                .or(starter::problem)
+                .or(journal::problem)
+                .or(() -> chunks.flatMap(ChunkPipeline::problem))
+                .or(overwrites::problem);
+        boolean handedOver = isHandOverUploaded() && !lacksMark();
         Optional<ChunkPipeline> working = chunks.filter(any -> phase != Phase.DIVERGED);
         return new BackupStatus(
                 progress,
@@ -469,6 +512,7 @@ final class ArchiveSession {
                 stall.or(() -> open.flatMap(parts -> parts.checkpoints.problem().or(parts.maintenance::problem))),
                 stall.isPresent(),
                 phase == Phase.DIVERGED,
-                handedOver);
+                handedOver,
+                mark().filter(any -> handedOver));
     }
 }

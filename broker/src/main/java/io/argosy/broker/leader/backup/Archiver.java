@@ -69,20 +69,23 @@ public final class Archiver implements AutoCloseable {
 
     private final Dependencies dependencies;
     private final ScheduledTaskThread loop;
+    private final BackupControl control;
     private final AtomicLong errors = new AtomicLong();
 
     // The next two fields are written by the thread that applies Raft log entries.
     private volatile AppliedEnd applied = new AppliedEnd(0, 0);
     private volatile Observed observed;
 
-    // The next two fields are written by the backup's event loop.
+    // The next three fields are written by the backup's event loop.
     private volatile Optional<Running> running = Optional.empty();
+    private volatile boolean suspended;
     private boolean tickScheduled;
 
     /** Creates the archiver. Call this before the Raft node starts. */
     public Archiver(Dependencies dependencies, ScheduledTaskThread loop) {
         this.dependencies = dependencies;
         this.loop = loop;
+        this.control = new BackupControl(this, dependencies, loop);
         this.observed = new Observed(dependencies.state.backup().current(), 0);
         dependencies.state.machine().onApplied(this::entriesApplied);
         dependencies.state.backup().onChange(this::stateChanged);
@@ -111,6 +114,9 @@ public final class Archiver implements AutoCloseable {
         boolean same = now.mode() == before.state.mode()
                 && now.timeline().equals(before.state.timeline())
                 && now.sinceMillis() == before.state.sinceMillis();
+        if (before.state.mode() == BackupState.Mode.TAKEN_OVER && !now.mode().isFenced()) {
+            dependencies.fence.forgetTakeOver();
+        }
         observed = new Observed(now, before.generation + (same ? 0 : 1));
         if (dependencies.leadership.view().self()) {
             logChange(before.state, now);
@@ -138,11 +144,17 @@ public final class Archiver implements AutoCloseable {
         LeadershipView.View view = dependencies.leadership.view();
         // A standby can still take over the last timeline of a disabled backup, which must fence this broker group.
         boolean mayBeTakenOver = now.state.mode() == BackupState.Mode.OFF
-                && now.state.parent().isPresent()
+                && (now.state.parent().isPresent() || dependencies.fence.mode() == BackupState.Mode.TAKEN_OVER)
                 && dependencies.environment.config().url().isPresent();
-        return view.self() && (now.state.mode().isArchiving() || mayBeTakenOver)
+        return view.self() && !suspended && (now.state.mode().isArchiving() || mayBeTakenOver)
                 ? Optional.of(new SessionKey(view.term(), now.generation))
                 : Optional.empty();
+    }
+
+    /** Ends the session and starts no other, or allows sessions again. Runs on the event loop. */
+    void suspend(boolean suspend) {
+        suspended = suspend;
+        step(() -> {});
     }
 
     private void wake() {
@@ -231,7 +243,11 @@ public final class Archiver implements AutoCloseable {
 
     /** Returns a checker that tests the object store before the backup is enabled. */
     public StoreProbe probe() {
-        return new StoreProbe(dependencies.environment);
+        return new StoreProbe(dependencies);
+    }
+
+    public BackupControl control() {
+        return control;
     }
 
     @Override

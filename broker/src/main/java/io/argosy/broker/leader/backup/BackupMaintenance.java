@@ -5,6 +5,7 @@ import io.argosy.archive.JournalWriter;
 import io.argosy.archive.VerificationProgress;
 import io.argosy.archive.VerificationReport;
 import io.argosy.broker.state.command.BackupProgress;
+import io.argosy.broker.state.command.UndoWindow;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -87,14 +88,27 @@ final class BackupMaintenance {
             // Confirm leadership first. A deposed leader may not know that an operator has extended the backup's
             // retention, and would delete too much.
             expiry.await(
-                    "confirm the leadership",
-                    context.confirmLeadership(),
-                    index -> cutoffMillis = OptionalLong.of(
-                            context.millis() - context.state().window().toMillis()));
+                    "confirm the leadership", context.confirmLeadership(), index -> cutoffMillis = currentCutoff());
         } else if (isVerificationDue(progress)) {
             verifyStartedNanos = Optional.of(context.nanos());
             verification.run("verify the backup", () -> verify(progress.damage()), damage -> report(damage, verified));
         }
+    }
+
+    /** Returns the earliest time that must stay restorable, or empty if nothing may expire now. */
+    private OptionalLong currentCutoff() {
+        long nowMillis = context.millis();
+        if (context.state().isInGracePeriod(nowMillis)) {
+            return OptionalLong.empty();
+        }
+        // The window ends an hour after the newest checkpoint that is an hour old. That is about now, unless the clocks
+        // have jumped ahead or the backup was stopped. The skipped time then deletes nothing for an hour.
+        long endMillis = writer.head().checkpoints().stream()
+                .mapToLong(checkpoint -> checkpoint.position().timeMillis() + UndoWindow.RETENTION.toMillis())
+                .filter(millis -> millis <= nowMillis)
+                .max()
+                .orElse(nowMillis);
+        return OptionalLong.of(endMillis - context.state().window().toMillis());
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.backup;
 
+import io.argosy.archive.HandOverMark;
 import io.argosy.broker.state.backup.BackupState;
 import io.argosy.broker.state.command.BackupProgress;
 import io.argosy.proto.v1.BackupGap;
@@ -17,6 +18,7 @@ import java.util.Optional;
  * @param stalled whether the problem stops log entries from being backed up; false if only a checkpoint, an expiry or a
  *     verification has failed
  * @param handedOver whether a hand-over to a standby cluster is complete
+ * @param mark the mark of the complete hand-over, if the feature level has marks
  */
 record BackupStatus(
         BackupProgress progress,
@@ -25,7 +27,8 @@ record BackupStatus(
         Optional<String> problem,
         boolean stalled,
         boolean diverged,
-        boolean handedOver) {
+        boolean handedOver,
+        Optional<HandOverMark> mark) {
 
     /**
      * A backup has a gap if retention deleted log entries before they were uploaded. The gap is reported as a health
@@ -39,8 +42,8 @@ record BackupStatus(
      * @param leader the leader's own knowledge of the backup; empty on a follower
      */
     static BackupInfo describe(BackupState state, Optional<BackupStatus> leader, BackupConfig config, long nowMillis) {
-        BackupStatus own =
-                leader.orElseGet(() -> new BackupStatus(state.progress(), 0, 0, Optional.empty(), false, false, false));
+        BackupStatus own = leader.orElseGet(() ->
+                new BackupStatus(state.progress(), 0, 0, Optional.empty(), false, false, false, Optional.empty()));
         BackupProgress progress = own.progress;
         // A checkpoint (a state snapshot in the backup) is dated by its last log entry. An idle broker group writes
         // only periodic heartbeat entries, so a fresh checkpoint can look one heartbeat interval old.
@@ -66,6 +69,8 @@ record BackupStatus(
                 .setProblem(own.problem.orElse(""))
                 .setVerifiedMillis(progress.verifiedMillis())
                 .setDamage(progress.damage())
+                .setHandOverMark(own.mark.map(HandOverMark::toString).orElse(""))
+                .setGraceUntilMillis(state.isInGracePeriod(nowMillis) ? state.graceUntilMillis() : 0)
                 .setNowMillis(nowMillis);
         for (BackupState.Gap gap : state.gaps()) {
             info.addGaps(BackupGap.newBuilder()

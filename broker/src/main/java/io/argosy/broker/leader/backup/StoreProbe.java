@@ -1,12 +1,10 @@
 package io.argosy.broker.leader.backup;
 
 import io.argosy.archive.Archive;
-import io.argosy.archive.ArchiveException;
 import io.argosy.archive.JournalHead;
-import io.argosy.archive.Seal;
 import io.argosy.archive.Timeline;
+import io.argosy.broker.state.backup.BackupState;
 import java.io.IOException;
-import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -14,16 +12,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Tests the object store before a backup is enabled. All replicas must use the same store and encryption key, and each
+ * Tests the object store before a backup is enabled or a fence is lifted.
+ * All replicas must use the same store and encryption key, and each
  * must be able to create and delete objects. The store must refuse to overwrite an object. The returned futures never
  * fail; they hold a description of the problem, if there is one.
  */
 public final class StoreProbe {
 
     private final BackupEnvironment environment;
+    private final Archiver.Dependencies dependencies;
 
-    StoreProbe(BackupEnvironment environment) {
-        this.environment = environment;
+    StoreProbe(Archiver.Dependencies dependencies) {
+        this.environment = dependencies.environment();
+        this.dependencies = dependencies;
     }
 
     /**
@@ -54,40 +55,40 @@ public final class StoreProbe {
      * Returns a problem if this location holds another cluster's active backup, or an unreadable backup. A restore
      * could then not tell which backup to use.
      */
-    private static Optional<String> otherTimeline(Archive archive, UUID groupUuid) throws IOException {
-        List<Timeline> timelines;
-        try {
-            timelines = archive.timelines();
-        } catch (ArchiveException e) {
-            return Optional.of("a timeline is unreadable. " + e.getMessage() + " If it cannot be repaired, set a new"
-                    + " backup.url; or disable the backup, move the directory of that timeline out of the store, and"
-                    + " enable the backup again");
+    private Optional<String> otherTimeline(Archive archive, UUID groupUuid) throws IOException {
+        StoreOwners owners = StoreOwners.read(archive, groupUuid, dependencies.fence());
+        if (!owners.unreadable().isEmpty()) {
+            return Optional.of(
+                    "a timeline is unreadable. " + owners.unreadable().get(0).getMessage()
+                            + " If it cannot be repaired, set a new backup.url; or disable the backup, move the directory of"
+                            + " that timeline out of the store, and enable the backup again");
         }
-        return timelines.stream()
-                .map(Timeline::head)
-                .filter(head ->
-                        head.seal().isEmpty() && !head.owner().groupUuid().equals(groupUuid))
-                .map(JournalHead::timeline)
-                .findFirst()
-                .map(id -> "it holds the backup of another cluster's broker group with the same name (timeline " + id
-                        + "). Give this cluster its own backup.url")
-                .or(() -> takenOver(timelines, groupUuid));
+        owners.requireOwn();
+        return Optional.empty();
     }
 
     /**
-     * Returns an error if another cluster has taken over this broker group's backup. Checks whether a take-over has
-     * sealed (closed) the backup, because that happens before the other cluster writes anything of its own.
+     * Withdraws the hand-over mark from the current timeline. Success proves that no cluster has taken over, and that
+     * no promotion that expects the mark can succeed.
      */
-    private static Optional<String> takenOver(List<Timeline> timelines, UUID groupUuid) {
-        return timelines.stream()
-                .map(Timeline::head)
-                .filter(head -> head.owner().groupUuid().equals(groupUuid))
-                .filter(head -> head.seal()
-                        .filter(seal -> seal.reason() == Seal.Reason.TAKE_OVER)
-                        .isPresent())
-                .findFirst()
-                .map(head -> "another cluster has taken over this broker group's timeline " + head.timeline()
-                        + ". Give this cluster its own backup.url");
+    CompletableFuture<Optional<String>> withdrawMark(BackupState state) {
+        return attempt(() -> {
+            Archive archive = environment.archive().open();
+            Optional<Timeline> timeline = state.timeline().isEmpty()
+                    ? Optional.empty()
+                    : archive.timeline(state.timeline().get().id());
+            if (timeline.isEmpty()
+                    || timeline.get().head().number() < state.progress().recordNumber()) {
+                return Optional.of("the store lacks that timeline or its newest records; check backup.url");
+            }
+            JournalHead head = timeline.get().head();
+            if (head.seal().isEmpty()) {
+                head = archive.withdrawHandOverMark(
+                        head.timeline(), dependencies.clock().millis());
+            }
+            StoreOwners.fenceIfTakenOver(head, dependencies.fence());
+            return head.seal().map(seal -> "that timeline is sealed");
+        });
     }
 
     /**
@@ -114,7 +115,7 @@ public final class StoreProbe {
                 () -> {
                     try {
                         return check.call();
-                    } catch (Exception e) {
+                    } catch (Exception | LinkageError e) {
                         return Optional.of(TaskSlot.describe(e));
                     }
                 },

@@ -1,7 +1,6 @@
 package io.argosy.broker.leader.backup;
 
 import io.argosy.archive.Archive;
-import io.argosy.archive.ArchiveException;
 import io.argosy.archive.ExpiredTimelineException;
 import io.argosy.archive.JournalHead;
 import io.argosy.archive.Seal;
@@ -89,7 +88,7 @@ final class TimelineStarter {
     /** Runs on the I/O executor. */
     private boolean findsTakeOver() {
         try {
-            return ownTimelines(context.environment.archive().open()).stream().anyMatch(TimelineStarter::isTakenOver);
+            return readOwners().own().stream().anyMatch(StoreOwners::isTakenOver);
         } catch (IOException e) {
             // This is no error, because an operator who has disabled the backup may also have removed the store.
             log.debug("cannot look for a take-over of the disabled backup reason={}", e.toString());
@@ -97,29 +96,16 @@ final class TimelineStarter {
         }
     }
 
-    private static boolean isTakenOver(JournalHead head) {
-        return head.seal()
-                .filter(seal -> seal.reason() == Seal.Reason.TAKE_OVER)
-                .isPresent();
-    }
-
-    private List<JournalHead> ownTimelines(Archive archive) throws IOException {
-        return archive.timelines().stream()
-                .map(Timeline::head)
-                .filter(head -> head.owner().groupUuid().equals(groupUuid))
-                .toList();
+    /** Runs on the I/O executor. */
+    StoreOwners readOwners() throws IOException {
+        return StoreOwners.read(context.environment.archive().open(), groupUuid, context.dependencies.fence());
     }
 
     /** Returns the timelines that this broker group has written. Runs on the I/O executor. */
     private List<JournalHead> earlierTimelines() throws IOException {
-        Archive archive = context.environment.archive().open();
-        try {
-            return ownTimelines(archive);
-        } catch (ArchiveException e) {
-            // Continue anyway. An unrelated, damaged timeline must not keep this broker group from being backed up.
-            log.warn("earlier backup timelines stay unsealed, because one is unreadable: {}", e.getMessage());
-            return List.of();
-        }
+        StoreOwners owners = readOwners();
+        owners.unreadable().forEach(e -> log.warn("an unreadable backup timeline stays unsealed: {}", e.getMessage()));
+        return owners.own();
     }
 
     /**
@@ -134,7 +120,8 @@ final class TimelineStarter {
         for (JournalHead head : earlier) {
             // A timeline accepts one seal only. Either this seal makes a simultaneous take-over fail, or the take-over
             // came first and fences this broker group.
-            if (isTakenOver(head.seal().isPresent() ? head : archive.seal(head.timeline(), seal))) {
+            if (StoreOwners.isTakenOver(head.seal().isPresent() ? head : archive.seal(head.timeline(), seal))) {
+                context.dependencies.fence().closeForTakeOver();
                 return takenOver;
             }
         }

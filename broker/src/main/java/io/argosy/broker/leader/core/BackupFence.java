@@ -38,11 +38,36 @@ public final class BackupFence {
     private final String group;
     private final Supplier<Mode> mode;
     private final AtomicInteger inFlight = new AtomicInteger();
+    private volatile boolean takeOverRead;
 
     /** @param mode the replicated mode of the backup */
     public BackupFence(String group, Supplier<Mode> mode) {
         this.group = group;
         this.mode = mode;
+    }
+
+    public String group() {
+        return group;
+    }
+
+    /** Returns the mode of the backup, including a take-over that this replica has read but not replicated yet. */
+    public Mode mode() {
+        return takeOverRead ? Mode.TAKEN_OVER : mode.get();
+    }
+
+    /** Closes the fence on this replica at once, because it has read the seal of a take-over. */
+    public void closeForTakeOver() {
+        takeOverRead = true;
+    }
+
+    /** Leaves the fence to the replicated mode again. Call this after a reset has ended a take-over. */
+    public void forgetTakeOver() {
+        takeOverRead = false;
+    }
+
+    /** Returns why clients are rejected; empty while the fence is open. */
+    public Optional<String> problem() {
+        return mode().isFenced() ? Optional.of(reason()) : Optional.empty();
     }
 
     /**
@@ -53,7 +78,7 @@ public final class BackupFence {
         // Increment the counter before checking whether proposals are allowed. isDrained reads the two values in the
         // opposite order. So either this proposal is rejected, or isDrained sees that it is in flight.
         inFlight.incrementAndGet();
-        if (mode.get().isFenced()) {
+        if (mode().isFenced()) {
             leave();
             return false;
         }
@@ -73,13 +98,13 @@ public final class BackupFence {
      * proposals have completed.
      */
     public boolean isDrained() {
-        return mode.get().isFenced() && inFlight.get() == 0;
+        return mode().isFenced() && inFlight.get() == 0;
     }
 
     /** Returns the error text for a rejected request. */
     String reason() {
         return "broker group " + group
-                + (mode.get() == Mode.TAKEN_OVER
+                + (mode() == Mode.TAKEN_OVER
                         ? " no longer serves clients, because another cluster has taken over its backup"
                         : " does not serve clients, because it is being handed over to another cluster")
                 + ": connect to that cluster";
@@ -99,7 +124,7 @@ public final class BackupFence {
             @Override
             public void require(Caller caller, Action action, Resource resource, String name) {
                 access.require(caller, action, resource, name);
-                if (mode.get().isFenced()) {
+                if (mode().isFenced()) {
                     throw new BrokerError(ErrorCode.FORBIDDEN, reason());
                 }
             }

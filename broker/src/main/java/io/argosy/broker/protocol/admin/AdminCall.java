@@ -252,16 +252,23 @@ final class AdminCall<A> {
                 } else {
                     dependencies.afterRegistration().execute(() -> respond(response));
                 }
-            } else if (outcome instanceof CommandProposer.Outcome.NotLeader<R> notLeader) {
-                forward(notLeader.leader());
-            } else if (outcome instanceof CommandProposer.Outcome.Busy<R> busy) {
-                end(AdminResponses.failedPrecondition(busy.reason() + "; try again in a moment"));
             } else {
-                end(AdminResponses.status(
-                        ADMIN_CODE_UNKNOWN_OUTCOME,
-                        "the leader changed while the request was in flight: check whether it took effect before"
-                                + " trying again"));
+                notApplied(outcome);
             }
         });
+    }
+
+    /** Ends or forwards a request whose command is not known to have been applied. */
+    <R> void notApplied(CommandProposer.Outcome<R> outcome) {
+        if (outcome instanceof CommandProposer.Outcome.NotLeader<R> notLeader) {
+            forward(notLeader.leader());
+        } else if (outcome instanceof CommandProposer.Outcome.Busy<R> busy) {
+            end(AdminResponses.failedPrecondition(busy.reason() + "; try again in a moment"));
+        } else {
+            end(AdminResponses.status(
+                    ADMIN_CODE_UNKNOWN_OUTCOME,
+                    "the leader changed while the request was in flight: check whether it took effect before"
+                            + " trying again"));
+        }
     }
 }

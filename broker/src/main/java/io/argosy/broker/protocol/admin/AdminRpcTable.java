@@ -283,7 +283,7 @@ final class AdminRpcTable {
         // Requires a superuser, because the response names all topics and consumer groups.
         unaudited(AdminGrpc.getDescribeLeftMethod(), RequiredAccess.superuser(), atLeader(stages::describeLeft));
 
-        BackupHandler backup = new BackupHandler(parts, others, clock);
+        BackupHandler backup = new BackupHandler(parts, others);
         row(
                 AdminGrpc.getChangeBackupMethod(),
                 RequiredAccess.superuser(),

@@ -20,6 +20,7 @@ import java.util.UUID;
  * @param parent the timeline before the current one, if there was one
  * @param gaps the most recent gaps, oldest first
  * @param gapsTotal the number of gaps that the broker group has ever had
+ * @param graceUntilMillis nothing expires before this time, so that an operator can correct the window; 0 if never set
  */
 public record BackupState(
         Mode mode,
@@ -30,12 +31,13 @@ public record BackupState(
         Optional<Fork> parent,
         BackupProgress progress,
         List<Gap> gaps,
-        long gapsTotal) {
+        long gapsTotal,
+        long graceUntilMillis) {
 
     public static final Duration WINDOW_DEFAULT = Duration.ofDays(7);
 
     static final BackupState INITIAL = new BackupState(
-            Mode.OFF, WINDOW_DEFAULT, 0, 0, Optional.empty(), Optional.empty(), BackupProgress.NONE, List.of(), 0);
+            Mode.OFF, WINDOW_DEFAULT, 0, 0, Optional.empty(), Optional.empty(), BackupProgress.NONE, List.of(), 0, 0);
 
     public BackupState {
         gaps = List.copyOf(gaps);
@@ -111,33 +113,58 @@ public record BackupState(
                 .or(() -> parent);
     }
 
+    public boolean isInGracePeriod(long nowMillis) {
+        return nowMillis < graceUntilMillis;
+    }
+
+    BackupState withGraceUntil(long next) {
+        return new BackupState(
+                mode, window, sinceMillis, startIndex, timeline, parent, progress, gaps, gapsTotal, next);
+    }
+
     BackupState withMode(Mode next) {
-        return new BackupState(next, window, sinceMillis, startIndex, timeline, parent, progress, gaps, gapsTotal);
+        return new BackupState(
+                next, window, sinceMillis, startIndex, timeline, parent, progress, gaps, gapsTotal, graceUntilMillis);
     }
 
     BackupState withWindow(Duration next) {
-        return new BackupState(mode, next, sinceMillis, startIndex, timeline, parent, progress, gaps, gapsTotal);
+        return new BackupState(
+                mode, next, sinceMillis, startIndex, timeline, parent, progress, gaps, gapsTotal, graceUntilMillis);
     }
 
     BackupState withStartIndex(long next) {
-        return new BackupState(mode, window, sinceMillis, next, timeline, parent, progress, gaps, gapsTotal);
+        return new BackupState(
+                mode, window, sinceMillis, next, timeline, parent, progress, gaps, gapsTotal, graceUntilMillis);
     }
 
     BackupState withProgress(BackupProgress next) {
-        return new BackupState(mode, window, sinceMillis, startIndex, timeline, parent, next, gaps, gapsTotal);
+        return new BackupState(
+                mode, window, sinceMillis, startIndex, timeline, parent, next, gaps, gapsTotal, graceUntilMillis);
     }
 
     BackupState withGaps(List<Gap> next, long total) {
-        return new BackupState(mode, window, sinceMillis, startIndex, timeline, parent, progress, next, total);
+        return new BackupState(
+                mode, window, sinceMillis, startIndex, timeline, parent, progress, next, total, graceUntilMillis);
     }
 
     /** Returns a copy with the given backup timeline, and with the backup progress reset. */
     BackupState withTimeline(Optional<BackupTimeline> next, Optional<Fork> from, long nowMillis) {
-        return new BackupState(mode, window, nowMillis, startIndex, next, from, BackupProgress.NONE, gaps, gapsTotal);
+        return new BackupState(
+                mode,
+                window,
+                nowMillis,
+                startIndex,
+                next,
+                from,
+                BackupProgress.NONE,
+                gaps,
+                gapsTotal,
+                graceUntilMillis);
     }
 
     byte[] encode() {
-        int bytes = 1 + 8 + 8 + 1 + 1 + progress.encodedBytes() + 8 + 2 + 40 * gaps.size() + (startIndex == 0 ? 0 : 8);
+        int optionalBytes = graceUntilMillis != 0 ? 16 : startIndex != 0 ? 8 : 0;
+        int bytes = 1 + 8 + 8 + 1 + 1 + progress.encodedBytes() + 8 + 2 + 40 * gaps.size() + optionalBytes;
         ByteBuffer out = ByteBuffer.allocate(
                 bytes + (timeline.isPresent() ? BackupTimeline.BYTES : 0) + (parent.isPresent() ? 25 : 0));
         out.put(mode.code).putLong(window.toMillis()).putLong(sinceMillis);
@@ -152,7 +179,10 @@ public record BackupState(
                 .putLong(gap.fromMillis)
                 .putLong(gap.deletedMillis)
                 .putLong(gap.untilMillis));
-        return (startIndex == 0 ? out : out.putLong(startIndex)).array();
+        if (out.hasRemaining()) {
+            out.putLong(startIndex);
+        }
+        return (out.hasRemaining() ? out.putLong(graceUntilMillis) : out).array();
     }
 
     private static byte flag(boolean set) {
@@ -175,6 +205,8 @@ public record BackupState(
             gaps.add(new Gap(in.getLong(), in.getLong(), in.getLong(), in.getLong(), in.getLong()));
         }
         long startIndex = in.hasRemaining() ? in.getLong() : 0;
-        return new BackupState(mode, window, sinceMillis, startIndex, timeline, parent, progress, gaps, gapsTotal);
+        long graceUntilMillis = in.hasRemaining() ? in.getLong() : 0;
+        return new BackupState(
+                mode, window, sinceMillis, startIndex, timeline, parent, progress, gaps, gapsTotal, graceUntilMillis);
     }
 }

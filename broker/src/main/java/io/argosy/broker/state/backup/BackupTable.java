@@ -9,6 +9,9 @@ import io.argosy.broker.state.command.BeginBackupTimeline;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConfigureBackup;
 import io.argosy.broker.state.command.RecordBackupProgress;
+import io.argosy.broker.state.command.UndoWindow;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.store.CommandApplier;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
@@ -32,6 +35,7 @@ public final class BackupTable implements CommandApplier {
 
     private static final byte[] KEY = "backup".getBytes(StandardCharsets.US_ASCII);
 
+    private final FeatureLevel features;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private volatile BackupState visible = BackupState.INITIAL;
 
@@ -42,7 +46,8 @@ public final class BackupTable implements CommandApplier {
     private BackupState state = BackupState.INITIAL;
 
     /** Loads the persisted state from the store. */
-    public BackupTable(StateStore store) {
+    public BackupTable(StateStore store, FeatureLevel features) {
+        this.features = features;
         reload(store);
     }
 
@@ -82,6 +87,10 @@ public final class BackupTable implements CommandApplier {
     private BackupState configure(ConfigureBackup command, long index, long nowMillis) {
         Mode mode = state.mode();
         BackupState altered = command.window().isZero() ? state : state.withWindow(command.window());
+        // A backup that is enabled again applies its window to the timelines that it has left in the store.
+        if (mode == Mode.OFF ? state.sinceMillis() != 0 : altered.window().compareTo(state.window()) < 0) {
+            altered = withGracePeriod(altered, nowMillis);
+        }
         return switch (command.action()) {
             case ENABLE -> mode == Mode.OFF ? startAfter(index, altered, nowMillis) : altered;
             case DISABLE -> mode == Mode.ON ? off(nowMillis) : state;
@@ -90,6 +99,12 @@ public final class BackupTable implements CommandApplier {
             case HAND_OVER -> mode == Mode.ON ? state.withMode(Mode.HANDING_OVER) : state;
             case CANCEL_HAND_OVER -> mode == Mode.HANDING_OVER ? state.withMode(Mode.ON) : state;
         };
+    }
+
+    private BackupState withGracePeriod(BackupState from, long nowMillis) {
+        return features.isOn(Feature.BACKUP_WINDOW_GRACE)
+                ? from.withGraceUntil(nowMillis + UndoWindow.RETENTION.toMillis())
+                : from;
     }
 
     /** Returns the state of a backup that needs a new timeline, and must not miss any log entry after the index. */
@@ -148,7 +163,9 @@ public final class BackupTable implements CommandApplier {
         if (progress.recordNumber() < state.progress().recordNumber()) {
             return next;
         }
-        long windowStartMillis = nowMillis - state.window().toMillis();
+        long windowStartMillis = state.isInGracePeriod(nowMillis)
+                ? 0
+                : nowMillis - state.window().toMillis();
         List<Gap> gaps = state.gaps().stream()
                 .filter(gap -> gap.isOpen() || gap.untilMillis() >= windowStartMillis)
                 .map(gap -> gap.isOpen() && progress.checkpointIndex() > gap.lastIndex()
@@ -194,7 +211,10 @@ public final class BackupTable implements CommandApplier {
      *     an independent copy, whose backup is turned off
      */
     public void restored(Optional<Fork> takenOver, long entryTimeMillis) {
-        state = (takenOver.isPresent() ? state.withMode(Mode.ON) : off(entryTimeMillis))
+        // A restore to an earlier time can bring back a shorter window.
+        state = (takenOver.isPresent()
+                        ? withGracePeriod(state, entryTimeMillis).withMode(Mode.ON)
+                        : off(entryTimeMillis))
                 .withTimeline(Optional.empty(), takenOver, entryTimeMillis);
     }
 

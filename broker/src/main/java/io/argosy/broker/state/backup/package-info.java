@@ -29,7 +29,8 @@
  * progress        66 + n  as in the BACKUP_PROGRESS command
  * gapsTotal            8
  * gaps        2 + 40 * n  count, then each: first index, last index, from, deleted at, restorable again at
- * startIndex           8  deleting entries up to this index is no gap; omitted if it is 0
+ * startIndex           8  deleting entries up to this index is no gap; omitted if it and graceUntil are 0
+ * graceUntil           8  nothing expires before this time (feature level 17); omitted if it is 0
  * </pre>
  */
 @NullMarked

@@ -12,7 +12,8 @@ public final class UndoWindow {
     public static final Duration DELETION = Duration.ofDays(1);
 
     /**
-     * The delay before a shortened topic retention takes effect, during which an operator can still undo the change.
+     * The delay before a shortened topic retention or backup window takes effect, during which an operator can still
+     * undo the change. The state machine adds it to a backup window's change, so another value needs a feature level.
      */
     public static final Duration RETENTION = Duration.ofHours(1);
 

@@ -514,6 +514,7 @@ final class ArchiverTest {
             replica.skip(ofDays(1));
             write(replica);
         }
+        replica.skip(ofHours(1));
         long uncheckedMillis = replica.status().getRestorableFromMillis();
 
         replica.clockChecked = true;
@@ -572,6 +573,8 @@ final class ArchiverTest {
         assertThat(replica.status().getDamage()).contains(piece);
 
         replica.skip(ofDays(3));
+        write(replica);
+        replica.skip(ofHours(1));
         write(replica);
         assertThat(replica.status().getDamage()).isEmpty();
     }

@@ -6,6 +6,7 @@ import io.argosy.archive.ObjectStore;
 import io.argosy.broker.SingleNodeRaft;
 import io.argosy.broker.leader.core.BackupFence;
 import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.timer.ScheduledTaskThread;
 import io.argosy.broker.log.MessageLog;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 
 /** The leader of a one-replica broker group with only its archiver, on virtual time and on the test's thread. */
 final class ArchivingReplica implements ScheduledTaskThread {
@@ -43,6 +45,7 @@ final class ArchivingReplica implements ScheduledTaskThread {
     /** Whether new I/O tasks never run. */
     boolean stalled;
 
+    long term = 1;
     boolean clockChecked = true;
 
     /** Whether all snapshots have the same content, so that checkpoints share their only piece. */
@@ -85,7 +88,7 @@ final class ArchivingReplica implements ScheduledTaskThread {
         LeadershipView leading = new LeadershipView() {
             @Override
             public View view() {
-                return new View(1, Optional.of(new ReplicaId(1)), true);
+                return new View(term, Optional.of(new ReplicaId(1)), true);
             }
 
             @Override
@@ -124,6 +127,12 @@ final class ArchivingReplica implements ScheduledTaskThread {
 
     void configure(ConfigureBackup.Action action, Duration window) {
         commit(new ConfigureBackup(nowMillis, action, window));
+    }
+
+    /** Starts an operator's change with all its checks. */
+    CompletableFuture<Outcome<Optional<String>>> request(ConfigureBackup.Action action, boolean acceptTwoPrimaries) {
+        return archiver.control()
+                .change(new BackupControl.Request(action, Duration.ZERO, acceptTwoPrimaries), archiver.probe()::follow);
     }
 
     /** Returns a command of about the given size, at most 60,000 bytes, that a closed fence rejects. */

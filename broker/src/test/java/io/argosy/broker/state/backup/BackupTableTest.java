@@ -12,8 +12,10 @@ import io.argosy.broker.state.command.BeginBackupTimeline;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConfigureBackup;
 import io.argosy.broker.state.command.ConfigureBackup.Action;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.RecordBackupProgress;
 import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
@@ -37,7 +39,8 @@ final class BackupTableTest {
     /** Applies the command, and checks that a restart would load the same state. */
     private BackupState apply(Command command) {
         state.machine().apply(List.of(LogEntry.of(++index, 1, EntryType.COMMAND, command.encode())));
-        assertThat(new BackupTable(store).current()).isEqualTo(state.backup().current());
+        assertThat(new BackupTable(store, state.features()).current())
+                .isEqualTo(state.backup().current());
         return state.backup().current();
     }
 
@@ -123,6 +126,18 @@ final class BackupTableTest {
 
         assertThat(later.gaps()).isEmpty();
         assertThat(later.gapsTotal()).isEqualTo(1);
+    }
+
+    @Test
+    void shorterWindowKeepsGapsDuringItsGracePeriod() {
+        apply(new RaiseFeatureLevel(1, Feature.BACKUP_WINDOW_GRACE.level()));
+        enable();
+        apply(new TrimLog(2, 60));
+        progress(2, 1, 80, 75);
+        apply(new ConfigureBackup(1_000, Action.ALTER, Duration.ofMinutes(1)));
+
+        assertThat(progress(3_600_999, 2, 90, 75).gaps()).hasSize(1);
+        assertThat(progress(3_601_000, 3, 90, 75).gaps()).isEmpty();
     }
 
     @Test

@@ -16,6 +16,7 @@ import io.argosy.proto.v1.BackupInfo.State;
 import io.argosy.proto.v1.ChangeBackupRequest.Action;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -30,8 +31,7 @@ import picocli.CommandLine.Option;
         name = "hand-over",
         description = {
             "Stops serving clients, and waits until everything that was acknowledged is in the backup.",
-            "Afterwards, 'argosy backup promote --take-over' on the standby cluster loses nothing. The command can be"
-                    + " repeated."
+            "It then prints the command that promotes the standby cluster without loss. The hand-over can be repeated."
         },
         footer = {"argosy backup hand-over --yes", "argosy backup hand-over --cancel"})
 final class BackupHandOverCommand extends MultiBrokerGroupCommand {
@@ -41,8 +41,17 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
     private static final String NEXT =
             "Run the command again, or serve clients again with 'argosy backup hand-over --cancel'";
 
-    @Option(names = "--cancel", description = "Serve clients again, unless the standby cluster has taken over")
+    @Option(
+            names = "--cancel",
+            description =
+                    "Serve clients again, unless the standby cluster has taken over. This needs a write to the store")
     private boolean cancel;
+
+    @Option(
+            names = "--accept-two-primaries",
+            description = "With --cancel, serve clients again even if the store is unreachable. Stop the standby"
+                    + " cluster first, because it can still be promoted")
+    private boolean acceptTwoPrimaries;
 
     @Option(
             names = "--wait",
@@ -57,6 +66,7 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
     @Override
     protected void validateArgs() {
         if (!cancel) {
+            CommandFailure.usageIf(acceptTwoPrimaries, "--accept-two-primaries needs --cancel");
             confirmation.require(common.cluster(), () -> "the broker groups will reject all sends and receives");
         }
     }
@@ -64,7 +74,8 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
     @Override
     protected void run(AdminClient admin, BrokerGroupFanOut each) {
         if (cancel) {
-            common.show(new ChangeBackup(Action.CANCEL_HAND_OVER).apply(admin, each));
+            common.show(
+                    new ChangeBackup(Action.CANCEL_HAND_OVER, Optional.empty(), acceptTwoPrimaries).apply(admin, each));
             return;
         }
         requireAllReady(admin, each);
@@ -73,12 +84,24 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
             throw CommandFailure.failed("only some broker groups have stopped serving clients. " + NEXT);
         }
         List<Row> rows = awaitUpload(admin, each);
+        // A promotion needs the marks of all broker groups or of none.
+        boolean marked =
+                rows.stream().noneMatch(row -> row.backup().getHandOverMark().isEmpty());
+        String expected = rows.stream()
+                .map(row -> " --expect-mark " + row.backup().getHandOverMark())
+                .collect(Collectors.joining());
         common.showText(
                 "BackupHandedOver",
                 new ListResult<>("Backup", rows, DescribeBackup.FIELDS).json(),
                 "handed over " + rows.stream().map(Row::brokerGroup).collect(Collectors.joining(", "))
                         + ": everything that was acknowledged is in the backup. Next, promote the standby or the"
-                        + " restored cluster: argosy backup promote --admin HOST:PORT --take-over --yes");
+                        + " restored cluster: argosy backup promote --admin HOST:PORT --take-over"
+                        + (marked ? expected : "") + " --yes");
+        if (!marked) {
+            common.note("warning: below feature level 17, a hand-over leaves no mark for the promotion to check. First"
+                    + " make sure that restore.from of the standby is "
+                    + rows.get(0).backup().getUrl());
+        }
     }
 
     /**

@@ -23,7 +23,7 @@ final class BackupSettingsCommands {
         // Reject a backup window (how far back a restore must be possible) of zero. The broker would not reject it,
         // because zero in the request means "keep the current window".
         CommandFailure.usageIf(window != null && window.isZero(), "the backup window must be from 1m to 3650d");
-        return new ChangeBackup(action, Optional.ofNullable(window));
+        return new ChangeBackup(action, Optional.ofNullable(window), false);
     }
 
     @Command(
@@ -52,7 +52,8 @@ final class BackupSettingsCommands {
             name = "alter",
             description = {
                 "Changes how far back the backup must be restorable.",
-                "With a shorter window, older data is permanently deleted from the store after the next checkpoint."
+                "A shorter window takes effect after one hour, and then permanently deletes older data from the store."
+                        + " Below feature level 17, it takes effect at the next checkpoint."
             },
             footer = "argosy backup alter --window 30d")
     static final class Alter extends ClusterChangeCommand {
@@ -92,11 +93,16 @@ final class BackupSettingsCommands {
             description = {
                 "Starts a new timeline of the backup, and uploads the whole log again. Use it when the backup has"
                         + " diverged or is damaged.",
-                "The previous timeline stays in the store for one window. A broker group that was handed over or taken"
-                        + " over serves clients again, so stop the other cluster first."
+                "The previous timeline stays in the store for one window. A reset also cancels a hand-over."
             },
             footer = "argosy backup reset --broker-group g1 --yes")
     static final class Reset extends ClusterChangeCommand {
+        @Option(
+                names = "--accept-two-primaries",
+                description = "Serve clients again even if another cluster has taken over, or if the store cannot rule"
+                        + " that out. Stop the other cluster first")
+        private boolean acceptTwoPrimaries;
+
         @Mixin
         private final ConfirmationOption confirmation = new ConfirmationOption();
 
@@ -104,9 +110,10 @@ final class BackupSettingsCommands {
         protected ClusterChange change() {
             confirmation.require(
                     common.cluster(),
-                    () -> "the whole log will be uploaded again, and broker groups that were handed over or taken over"
+                    () -> "the whole log will be uploaded again, and broker groups that were handed over"
+                            + (acceptTwoPrimaries ? " or taken over" : "")
                             + " will serve clients again");
-            return new ChangeBackup(Action.RESET);
+            return new ChangeBackup(Action.RESET, Optional.empty(), acceptTwoPrimaries);
         }
     }
 }

@@ -8,6 +8,7 @@ import io.argosy.cli.connection.MultiBrokerGroupCommand;
 import io.argosy.cli.output.TerminalTable;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -44,7 +45,8 @@ final class BackupStatusCommand extends MultiBrokerGroupCommand {
     private static String text(ListResult<DescribeBackup.Row> rows) {
         StringBuilder text = new StringBuilder(TerminalTable.of(rows.fields(), rows.items()));
         for (DescribeBackup.Row row : rows.items()) {
-            row.details().forEach(line -> text.append("%s: %s%n".formatted(row.brokerGroup(), line)));
+            Stream.concat(row.details().stream(), row.gracePeriod().stream())
+                    .forEach(line -> text.append("%s: %s%n".formatted(row.brokerGroup(), line)));
         }
         return text.toString();
     }

@@ -17,6 +17,7 @@ import io.argosy.embedded.DevCluster;
 import io.argosy.server.config.HostPort;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -83,7 +84,19 @@ final class BackupCommandsTest {
         }
     }
 
+    private int leaderReadiness() throws IOException {
+        HostPort ops = cluster.replicas().broker(cluster.replicas().leader()).opsAddress();
+        var connection = (HttpURLConnection)
+                URI.create("http://" + ops + "/readyz").toURL().openConnection();
+        try {
+            return connection.getResponseCode();
+        } finally {
+            connection.disconnect();
+        }
+    }
+
     private void expectFenced(String reason) throws IOException {
+        assertThat(leaderReadiness()).isEqualTo(503);
         assertThat(leaderMetrics()).containsPattern("argosy_backup_fenced\\S* 1");
         for (Run rejected : List.of(
                 run("produce", "orders", "-m", "late"),
@@ -110,6 +123,9 @@ final class BackupCommandsTest {
                 .containsPattern("argosy_backup_broken\\S* 0")
                 .containsPattern("argosy_backup_fenced\\S* 0");
 
+        assertThat(succeed("backup", "alter", "--window", "1m").out())
+                .contains("g2: history older than 1m is deleted after a grace period of one hour");
+
         cluster.replicas().killLeader();
         succeed("produce", "orders", "-m", "first");
         long acknowledgedIndex = cluster.replicas()
@@ -119,12 +135,16 @@ final class BackupCommandsTest {
                 .commitIndex();
         awaitStates("archiving", "archiving");
         assertThat(run("backup", "hand-over").code()).isEqualTo(CliExitCodes.USAGE);
-        succeed("backup", "hand-over", "--yes");
+        String handedOver = succeed("backup", "hand-over", "--yes").out();
         JournalHead head = archive().currentTimeline().orElseThrow().head();
         assertThat(head.isRestorable(acknowledgedIndex)).isTrue();
+        assertThat(handedOver)
+                .contains("--take-over --expect-mark g1:" + head.timeline() + ":"
+                        + head.handOverIndex().orElseThrow() + " --expect-mark g2:");
         expectFenced("handed over to another cluster");
 
         succeed("backup", "hand-over", "--cancel");
+        assertThat(leaderReadiness()).isEqualTo(200);
         succeed("produce", "orders", "-m", "second");
         archive().seal(head.timeline(), new Seal(Seal.Reason.TAKE_OVER, new UUID(7, 7), head.writtenMillis()));
         awaitStates("taken-over", "archiving");
@@ -142,7 +162,9 @@ final class BackupCommandsTest {
         Files.move(directory.resolve("backup/g1/" + head.timeline()), directory.resolve("sealed"));
         expectResetRejected("every replica must check the store");
         cluster.replicas().start(cluster.replicas().dead().get(0));
-        await().untilAsserted(() -> succeed("backup", "reset", "--broker-group", "g1", "--yes"));
+        expectResetRejected("add --accept-two-primaries");
+        await().untilAsserted(
+                        () -> succeed("backup", "reset", "--broker-group", "g1", "--yes", "--accept-two-primaries"));
         awaitStates("archiving", "archiving");
         assertThat(succeed("consume", "orders", "--group", "billing", "--count", "2")
                         .out())

@@ -17,11 +17,13 @@ import java.util.stream.Collectors;
  * reaches only some of the broker groups, it can safely be run again.
  *
  * @param window how far back in time a restore must be possible; empty keeps the current value
+ * @param acceptTwoPrimaries whether to lift a fence even if the store cannot rule out a take-over
  */
-public record ChangeBackup(Action action, Optional<Duration> window) implements ClusterChange {
+public record ChangeBackup(Action action, Optional<Duration> window, boolean acceptTwoPrimaries)
+        implements ClusterChange {
 
     public ChangeBackup(Action action) {
-        this(action, Optional.empty());
+        this(action, Optional.empty(), false);
     }
 
     @Override
@@ -29,6 +31,7 @@ public record ChangeBackup(Action action, Optional<Duration> window) implements 
         ChangeBackupRequest request = ChangeBackupRequest.newBuilder()
                 .setAction(action)
                 .setWindowMillis(window.map(Duration::toMillis).orElse(0L))
+                .setAcceptTwoPrimaries(acceptTwoPrimaries)
                 .build();
         List<DescribeBackup.Row> rows =
                 each.send(admin, each.groups(admin), stub -> stub.changeBackup(request)).stream()
@@ -40,7 +43,7 @@ public record ChangeBackup(Action action, Optional<Duration> window) implements 
         return new ChangeResult(
                 "BackupChanged",
                 new ListResult<>("Backup", rows, DescribeBackup.FIELDS).json(),
-                summary(names, first),
+                summary(names, first) + expiry(rows),
                 action == Action.ENABLE ? List.of(secretsNote(first)) : List.of());
     }
 
@@ -59,6 +62,19 @@ public record ChangeBackup(Action action, Optional<Duration> window) implements 
             case CANCEL_HAND_OVER -> "serving clients in " + names + "; no hand-over is in progress";
             case UNSPECIFIED, UNRECOGNIZED -> throw new IllegalStateException("the broker accepted " + action);
         };
+    }
+
+    /** Says when the window begins to delete history, which differs between feature levels. */
+    private String expiry(List<DescribeBackup.Row> rows) {
+        if (action != Action.ALTER && action != Action.ENABLE) {
+            return "";
+        }
+        Optional<String> withoutGrace = Optional.of("older history is deleted after the next checkpoint")
+                .filter(text -> action == Action.ALTER);
+        return rows.stream()
+                .flatMap(row -> row.gracePeriod().or(() -> withoutGrace).stream()
+                        .map(text -> System.lineSeparator() + row.brokerGroup() + ": " + text))
+                .collect(Collectors.joining());
     }
 
     private static String secretsNote(BackupInfo backup) {

@@ -43,6 +43,14 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
             return fromLeader && archiving ? Optional.of(Duration.ofMillis(backup.getLagMillis())) : Optional.empty();
         }
 
+        /** Describes the grace period in which a wrong window can be corrected, if one is running. */
+        public Optional<String> gracePeriod() {
+            return firstWholeSecond(backup.getGraceUntilMillis())
+                    .map(until -> "history older than " + windowText(backup) + " is deleted after a grace period of"
+                            + " one hour, which ends at " + until + ". To keep more, run 'argosy backup alter --window"
+                            + " DURATION' before then");
+        }
+
         /**
          * Returns one line of text for each problem of the backup, and for each period that is missing from the backup.
          */
@@ -89,6 +97,8 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
             .column("SIZE", row -> TextFormatting.size(row.backup.getSizeBytes()), ColumnLayout.PLAIN.leftOut(1))
             .json("sizeBytes", row -> row.backup.getSizeBytes())
             .json("windowMillis", row -> row.backup.getWindowMillis())
+            .json("graceUntil", row -> time(row.backup.getGraceUntilMillis()))
+            .jsonIfSet("handOverMark", row -> row.backup.getHandOverMark())
             .jsonIfSet("url", row -> row.backup.getUrl())
             .json("encrypted", row -> row.backup.getEncrypted())
             .jsonIfSet("timeline", row -> row.backup.getTimeline())

@@ -1,0 +1,80 @@
+package io.argosy.broker.leader.backup;
+
+import io.argosy.archive.Archive;
+import io.argosy.archive.ArchiveException;
+import io.argosy.archive.JournalHead;
+import io.argosy.archive.MissingKeyException;
+import io.argosy.archive.Seal;
+import io.argosy.broker.leader.core.BackupFence;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * The timelines in a broker group's part of the store, by owner.
+ *
+ * @param own the timelines of this broker group, in any recovery epoch
+ * @param unreadable the errors of the timelines whose owner is unknown
+ */
+record StoreOwners(List<JournalHead> own, List<JournalHead> others, List<ArchiveException> unreadable) {
+
+    /** Reads all timelines, and closes the fence if one of its own was taken over. Blocks on the store. */
+    static StoreOwners read(Archive archive, UUID groupUuid, BackupFence fence) throws IOException {
+        StoreOwners owners = new StoreOwners(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+        for (UUID id : archive.timelineIds()) {
+            try {
+                archive.timeline(id).ifPresent(timeline -> {
+                    JournalHead head = timeline.head();
+                    if (head.owner().groupUuid().equals(groupUuid)) {
+                        fenceIfTakenOver(head, fence);
+                        owners.own.add(head);
+                    } else {
+                        owners.others.add(head);
+                    }
+                });
+            } catch (ArchiveException e) {
+                owners.unreadable.add(e);
+            }
+        }
+        return owners;
+    }
+
+    /** Must follow every read of one of this broker group's timelines, so that no client is served after the seal. */
+    static void fenceIfTakenOver(JournalHead own, BackupFence fence) {
+        if (isTakenOver(own)) {
+            fence.closeForTakeOver();
+        }
+    }
+
+    static boolean isTakenOver(JournalHead head) {
+        return head.seal()
+                .filter(seal -> seal.reason() == Seal.Reason.TAKE_OVER)
+                .isPresent();
+    }
+
+    /**
+     * Throws if the store belongs to another cluster, so that this broker group must not start a timeline in it. A
+     * damaged timeline is no obstacle, because a restored broker group needs a backup in spite of it.
+     */
+    void requireOwn() throws ArchiveException {
+        Optional<String> problem = others.stream()
+                .filter(head -> head.seal().isEmpty())
+                .findFirst()
+                .map(head -> "it holds the backup of another cluster's broker group with the same name (timeline "
+                        + head.timeline() + ").")
+                .or(() -> own.stream()
+                        .filter(StoreOwners::isTakenOver)
+                        .findFirst()
+                        .map(head ->
+                                "another cluster has taken over this broker group's timeline " + head.timeline() + "."))
+                .or(() -> unreadable.stream()
+                        .filter(MissingKeyException.class::isInstance)
+                        .findFirst()
+                        .map(missing -> "it may hold the backup of another cluster. " + missing.getMessage()));
+        if (problem.isPresent()) {
+            throw new ArchiveException(problem.get() + " Give this cluster its own backup.url");
+        }
+    }
+}

@@ -1,0 +1,319 @@
+package io.argosy.broker.leader.backup;
+
+import static java.time.Duration.ofDays;
+import static java.time.Duration.ofHours;
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.archive.Archive;
+import io.argosy.archive.ArchiveKeys;
+import io.argosy.archive.HandOverMark;
+import io.argosy.archive.InMemoryStore;
+import io.argosy.archive.InMemoryStore.Fault;
+import io.argosy.archive.InMemoryStore.FaultPolicy;
+import io.argosy.archive.InMemoryStore.Operation;
+import io.argosy.archive.JournalHead;
+import io.argosy.archive.LogPosition;
+import io.argosy.archive.Seal;
+import io.argosy.archive.TimelineOwner;
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.state.command.ConfigureBackup.Action;
+import io.argosy.broker.state.command.MarkRestored;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.proto.v1.BackupInfo.State;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.ProposeResult;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The rules that keep an operator's mistake from causing two primaries or deleting history. */
+final class BackupSafeguardsTest {
+
+    private static final Duration SETTLE = ofSeconds(12);
+    private static final FaultPolicy DOWN = (operation, key) -> Fault.DROP_REQUEST;
+    private static final UUID OTHER = new UUID(7, 7);
+    private static final Seal TAKE_OVER = new Seal(Seal.Reason.TAKE_OVER, OTHER, 1);
+
+    @TempDir
+    private Path directory;
+
+    private final InMemoryStore store = new InMemoryStore();
+    private final InMemoryStore reliable = store.withFaults(FaultPolicy.NONE);
+    private final Archive archive = new Archive(reliable, ArchiveKeys.NONE, "g1");
+    private ArchivingReplica replica;
+    private UUID timeline;
+
+    @BeforeEach
+    void enable() {
+        replica = start(store, List.of());
+        assertThat(rejection(Action.ENABLE, false)).isEmpty();
+        timeline = UUID.fromString(replica.status().getTimeline());
+    }
+
+    private ArchivingReplica start(InMemoryStore at, List<LogEntry> log) {
+        return new ArchivingReplica(
+                at, BackupConfig.toDirectory(directory, ofSeconds(5), ofMinutes(10)), directory, log, 0);
+    }
+
+    private void raiseLevel() {
+        replica.commit(new RaiseFeatureLevel(replica.millis(), Feature.LEVEL_SUPPORTED));
+    }
+
+    /** Runs a change, and returns its error or an empty string. */
+    private String rejection(Action action, boolean acceptTwoPrimaries) {
+        var outcome = replica.request(action, acceptTwoPrimaries);
+        replica.run(SETTLE);
+        assertThat(outcome).isCompleted();
+        return ((Outcome.Done<Optional<String>>) outcome.join()).result().orElse("");
+    }
+
+    private HandOverMark handOver() {
+        raiseLevel();
+        assertThat(rejection(Action.HAND_OVER, false)).isEmpty();
+        return mark();
+    }
+
+    private HandOverMark mark() {
+        return HandOverMark.parse(replica.status().getHandOverMark());
+    }
+
+    private JournalHead head() throws IOException {
+        return archive.timeline(timeline).orElseThrow().head();
+    }
+
+    private boolean serves() {
+        return replica.proposer.fence().problem().isEmpty();
+    }
+
+    /** Lets the time pass and takes a checkpoint. Returns the earliest time that is then restorable. */
+    private long restorableAfter(Duration time) {
+        replica.skip(time);
+        replica.commit(replica.change(10));
+        replica.run(SETTLE);
+        return replica.status().getRestorableFromMillis();
+    }
+
+    @Test
+    void markCoversEveryAcknowledgedEntryAndSurvivesARestartAndARepetition() throws IOException {
+        replica.commit(replica.change(10));
+        long acknowledged = replica.raft.status().appliedIndex();
+        HandOverMark mark = handOver();
+
+        replica = start(store, replica.raft.entries());
+        assertThat(serves()).isFalse();
+        assertThat(rejection(Action.DISABLE, true)).contains("is being handed over");
+        assertThat(rejection(Action.ENABLE, true)).contains("is being handed over");
+
+        assertThat(handOver()).isEqualTo(mark);
+        assertThat(mark.index()).isGreaterThanOrEqualTo(acknowledged);
+        assertThat(mark.isActiveIn(head())).isTrue();
+    }
+
+    @Test
+    void belowTheFeatureLevelThereIsNoMarkButACancellationStillNeedsTheStore() throws IOException {
+        rejection(Action.HAND_OVER, false);
+        assertThat(replica.status().getState()).isEqualTo(State.HANDED_OVER);
+        assertThat(head().handOverIndex()).isEmpty();
+
+        store.setFaults(DOWN);
+        assertThat(rejection(Action.CANCEL_HAND_OVER, false)).contains("keeps rejecting clients");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"CANCEL_HAND_OVER", "RESET"})
+    void markStaysWithdrawnWhileTheCommandThatLiftsTheFenceIsInFlight(Action action) throws IOException {
+        handOver();
+        replica.raft.hold();
+        var unused = replica.request(action, false);
+        replica.run(SETTLE);
+        assertThat(head().handOverIndex()).isEmpty();
+        assertThat(serves()).isFalse();
+
+        replica.raft.release();
+        replica.run(SETTLE);
+        assertThat(replica.status().getState()).isEqualTo(State.ARCHIVING);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"CANCEL_HAND_OVER", "RESET"})
+    void fenceStaysWithAReadOnlyStoreAnUnresponsiveStoreOrAnotherStore(Action action) {
+        handOver();
+        store.setFaults((operation, key) -> operation == Operation.CREATE ? Fault.DROP_REQUEST : Fault.NONE);
+        assertThat(rejection(action, false)).contains("injected fault");
+        replica.stalled = true;
+        assertThat(rejection(action, false)).contains("did not respond");
+        replica = start(new InMemoryStore(), replica.raft.entries());
+        assertThat(rejection(action, false)).contains("lacks that timeline", "--accept-two-primaries");
+        assertThat(serves()).isFalse();
+
+        assertThat(rejection(action, true)).isEmpty();
+        assertThat(serves()).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"CANCEL_HAND_OVER", "RESET"})
+    void takeOverThatWasNotNoticedYetDefeatsTheChange(Action action) throws IOException {
+        archive.sealAtMark(handOver(), TAKE_OVER);
+
+        assertThat(rejection(action, true)).contains("taken over");
+        assertThat(replica.status().getState()).isEqualTo(State.TAKEN_OVER);
+    }
+
+    @Test
+    void markIsWithdrawnWhenTheStoreReturnsAfterAForcedCancellation() throws IOException {
+        handOver();
+        store.setFaults(DOWN);
+        assertThat(rejection(Action.CANCEL_HAND_OVER, true)).isEmpty();
+
+        store.setFaults(FaultPolicy.NONE);
+        replica.run(SETTLE);
+
+        assertThat(head().handOverIndex()).isEmpty();
+    }
+
+    @Test
+    void cancellationThatOutlivesItsTermLeavesTheFenceAndANewMark() throws IOException {
+        handOver();
+        var outcome = replica.request(Action.CANCEL_HAND_OVER, false);
+        replica.term += 2;
+        replica.run(SETTLE);
+
+        assertThat(outcome).isCompletedWithValueMatching(Outcome.NotLeader.class::isInstance);
+        assertThat(mark().isActiveIn(head())).isTrue();
+    }
+
+    @Test
+    void resetDoesNotLiftAFenceThatWasRequestedDuringItsChecks() {
+        raiseLevel();
+        var reset = replica.request(Action.RESET, false);
+
+        String rejection = rejection(Action.HAND_OVER, false);
+
+        assertThat(reset).isCompleted();
+        assertThat(serves()).isEqualTo(!rejection.isEmpty());
+    }
+
+    @Test
+    void sealFencesBeforeItIsReplicated() throws IOException {
+        archive.seal(timeline, TAKE_OVER);
+        replica.raft.refuseWith(new ProposeResult.Busy("the log is full"));
+
+        replica.run(SETTLE);
+
+        assertThat(serves()).isFalse();
+    }
+
+    @Test
+    void unreadableTimelineDoesNotHideTheTakeOverOfADisabledBackup() throws IOException {
+        rejection(Action.DISABLE, false);
+        store.overwrite("g1/" + OTHER + "/journal/0000000000000000001", new byte[1]);
+        archive.seal(timeline, TAKE_OVER);
+
+        assertThat(rejection(Action.ENABLE, false)).contains("unreadable");
+        assertThat(replica.status().getState()).isEqualTo(State.TAKEN_OVER);
+    }
+
+    @Test
+    void takeOverStartsNoTimelineInTheStoreOfAnotherCluster() throws IOException {
+        InMemoryStore foreign = new InMemoryStore();
+        new Archive(foreign, ArchiveKeys.NONE, "g1")
+                .begin(OTHER, new TimelineOwner(OTHER, 0), new LogPosition(0, 0, 1, 0), 1);
+        List<String> keys = foreign.keys();
+        replica.commit(new MarkRestored(replica.millis(), 1 << 20, Optional.of(timeline)));
+
+        replica = start(foreign, replica.raft.entries());
+        replica.run(SETTLE);
+
+        assertThat(replica.status().getState()).isEqualTo(State.FAILING);
+        assertThat(replica.status().getProblem()).contains("another cluster");
+        assertThat(foreign.keys()).isEqualTo(keys);
+    }
+
+    @Test
+    void storeThatBeginsToOverwriteIsFailingWithinADayAndAtTheNextLeader() {
+        store.setFaults((operation, key) -> {
+            try {
+                if (operation == Operation.CREATE) {
+                    reliable.delete(key);
+                }
+                return Fault.NONE;
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        });
+        restorableAfter(ofDays(1));
+        assertThat(replica.status().getState()).isEqualTo(State.FAILING);
+
+        replica = start(store, replica.raft.entries());
+        replica.run(SETTLE);
+        assertThat(rejection(Action.HAND_OVER, false)).contains("backup.s3.createOnlyHeader");
+    }
+
+    @Test
+    void storeClientThatCannotBeLoadedIsReported() {
+        store.setFaults((operation, key) -> {
+            throw new NoClassDefFoundError("jdk/net/Sockets");
+        });
+
+        assertThat(rejection(Action.RESET, false)).contains("NoClassDefFoundError: jdk/net/Sockets");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ALTER", "ENABLE"})
+    void shorterWindowDeletesNothingForAnHourEvenAfterARestart(Action action) {
+        raiseLevel();
+        long first = restorableAfter(ofHours(2));
+        restorableAfter(ofHours(2));
+        replica.configure(action, ofMinutes(1));
+        replica = start(store, replica.raft.entries());
+
+        assertThat(restorableAfter(ofMinutes(59))).isEqualTo(first);
+        assertThat(restorableAfter(ofMinutes(11))).isGreaterThan(first);
+    }
+
+    @Test
+    void earlierTimelineOutlivesAShorterWindowForAnHourDespiteDisableAndReset() throws IOException {
+        raiseLevel();
+        rejection(Action.DISABLE, false);
+        replica.configure(Action.ENABLE, ofMinutes(1));
+        rejection(Action.RESET, false);
+
+        restorableAfter(ofMinutes(58));
+        assertThat(archive.timelineIds()).contains(timeline);
+        restorableAfter(ofMinutes(11));
+        assertThat(archive.timelineIds()).doesNotContain(timeline);
+    }
+
+    @Test
+    void restoreStartsAGracePeriodButOnlyAtTheFeatureLevel() {
+        replica.configure(Action.ALTER, ofMinutes(1));
+        replica.commit(new MarkRestored(replica.millis(), 1 << 20, Optional.of(timeline)));
+        assertThat(replica.state.backup().current().graceUntilMillis()).isZero();
+
+        raiseLevel();
+        replica.commit(new MarkRestored(replica.millis(), 1 << 20, Optional.of(timeline)));
+        assertThat(replica.status().getGraceUntilMillis())
+                .isEqualTo(replica.millis() + ofHours(1).toMillis());
+    }
+
+    @Test
+    void clockThatJumpsAheadDeletesNothingForAnHour() {
+        long first = restorableAfter(ofHours(2));
+
+        assertThat(restorableAfter(ofDays(365))).isEqualTo(first);
+        assertThat(restorableAfter(ofMinutes(58))).isEqualTo(first);
+        assertThat(restorableAfter(ofMinutes(11))).isGreaterThan(first);
+    }
+}
