@@ -62,8 +62,12 @@ final class BackupReplayer implements Closeable {
      */
     record Replayed(Progress progress, String timeline, long knownEndIndex, Optional<ReplaceClusterSettings> users) {}
 
-    /** The size of the log, and of trimmed files whose space can be reclaimed. */
-    record LogSize(long bytes, long spareBytes) {}
+    /**
+     * The size of the log, and of trimmed files whose space can be reclaimed.
+     *
+     * @param partlyTrimmed whether the first segment includes entries that the primary has trimmed
+     */
+    record LogSize(long bytes, long spareBytes, boolean partlyTrimmed) {}
 
     /** A running replay, and the indexes against which its progress is measured. */
     private record Pass(EntryReader reader, long fromIndex, long endIndex) {}
@@ -97,7 +101,7 @@ final class BackupReplayer implements Closeable {
     private long flushedNanos;
 
     private volatile Progress progress = new Progress(RestoreState.RESTORE_STATE_REPLAYING, 0, Optional.empty(), 0, "");
-    private volatile LogSize logSize = new LogSize(0, 0);
+    private volatile LogSize logSize = new LogSize(0, 0, false);
     private volatile boolean stopping;
 
     /** Whether a promotion is choosing the last entry, which the replay must not pass. */
@@ -566,7 +570,8 @@ final class BackupReplayer implements Closeable {
         try {
             ReplayTarget open = openStore();
             change.applyTo(open);
-            logSize = new LogSize(open.logBytes(), open.spareBytes());
+            logSize = new LogSize(
+                    open.logBytes(), open.spareBytes(), open.state().queues().trimIndex() >= open.firstIndex());
         } catch (IOException | RuntimeException e) {
             closeStore();
             throw e;

@@ -414,12 +414,26 @@ final class PromotionChecks {
             }
         });
         String log = "the log of " + mebibytes(logBytes);
-        return remedies.isEmpty()
-                ? passed(log + " is below the size at which retention deletes messages")
-                : loss(
-                        PromotionLoss.OLDEST_MESSAGES,
-                        log + " is so full that retention deletes the oldest messages at once, even unread ones: "
-                                + String.join("; ", remedies));
+        if (remedies.isEmpty()) {
+            return passed(log + " is below the size at which retention deletes messages");
+        }
+        var check = loss(
+                PromotionLoss.OLDEST_MESSAGES,
+                log + " is so full that retention deletes the oldest messages at once, even unread ones: "
+                        + String.join("; ", remedies));
+        return continuesRetention(logBytes) ? check.setResult(CheckResult.CHECK_RESULT_ACCEPTED) : check;
+    }
+
+    /**
+     * Returns whether the log is too large only because of its partly trimmed first segment. A primary that deletes by
+     * size stays just below the threshold, so a standby of the same size, whose segments begin elsewhere, is often just
+     * above it. That must not prevent a failover.
+     */
+    private boolean continuesRetention(long logBytes) {
+        long untrimmedBytes = logBytes - Math.min(dependencies.raft().storage().segmentBytes(), logBytes / 10);
+        return inspector.replayer().logSize().partlyTrimmed()
+                && replicas.values().stream()
+                        .allMatch(facts -> untrimmedBytes < RetentionConfig.TRIM_SHARE * facts.getCapacityBytes());
     }
 
     /** Rounds up, so that following the advice is enough. */

@@ -24,6 +24,7 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.RecordAuditEvent;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.broker.state.command.SettingsVersion;
+import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.store.RocksStateStore;
 import io.argosy.proto.v1.ChangeNote;
 import io.argosy.proto.v1.ClusterSettings;
@@ -142,8 +143,12 @@ final class PromoterTest {
     }
 
     private LogEntry appendAt(long timeMillis) {
+        return appendCommand(new RecordAuditEvent(timeMillis, RecordAuditEvent.NEW, ByteBuffer.allocate(0)));
+    }
+
+    private LogEntry appendCommand(Command command) {
         ChunkBuilder chunk = new ChunkBuilder(primary.head().last());
-        Command command = new RecordAuditEvent(timeMillis, RecordAuditEvent.NEW, ByteBuffer.allocate(0));
+        long timeMillis = command.timestampMillis();
         LogEntry entry = LogEntry.of(chunk.previous().index() + 1, 1, EntryType.COMMAND, command.encode());
         chunk.add(new ArchivedEntry(
                 entry.index(), entry.term(), entry.type().code(), timeMillis, entry.payloadCrc(), entry.payload()));
@@ -518,6 +523,20 @@ final class PromoterTest {
 
         assertRejected(promoter, accepting(COPY, PromotionLoss.NEWER_ENTRIES), "free-space");
         takeOverWith(promoter, PromotionLoss.OLDEST_MESSAGES, "ones: replica 3 needs a raft.maxBytes");
+    }
+
+    @Test
+    void standbyOfAPrimaryThatTrimsMayBeJustAboveTheThreshold() throws Exception {
+        appendCommand(new TrimLog(MILLIS, 1));
+        Promoter promoter = standby(Optional.empty());
+        capacityBytes = replayer().logSize().bytes() * 100 / 85;
+        assertRejected(promoter, TAKE_OVER, "free-space");
+
+        capacityBytes = replayer().logSize().bytes() * 100 / 76;
+
+        assertThat(PromotionReports.announcements(promoter.check(TAKE_OVER)))
+                .anyMatch(text -> text.contains("oldest-messages"));
+        assertThat(promoter.promote(TAKE_OVER, OPERATOR).getEndIndex()).isEqualTo(3);
     }
 
     @Test
