@@ -5,6 +5,7 @@ import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.audit.AuditLog;
 import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.queue.StoredMessage;
@@ -158,6 +159,12 @@ final class StoppedReplica implements AutoCloseable {
             lines.add("group " + name + " id " + group.groupId() + " since " + group.createdMillis() + " clients "
                     + group.clientIds().size());
             for (var queue : group.queues()) {
+                if (replicated
+                        .progress()
+                        .copyOf(new GroupQueueKey(name, queue.topicId(), queue.queueId()))
+                        .isEmpty()) {
+                    continue; // Nothing is stored for a queue that the consumer group has not started.
+                }
                 lines.add("progress " + name + " topic " + queue.topicId() + " queue " + queue.queueId() + " base "
                         + queue.base() + " above " + queue.ackedAbove() + " in flight " + queue.inFlight() + " lag "
                         + queue.lag() + " pulled " + queue.pullOffset());

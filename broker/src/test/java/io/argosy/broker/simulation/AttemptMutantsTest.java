@@ -55,7 +55,7 @@ class AttemptMutantsTest {
                 new Mutant(
                         "the message of a letter stays unacknowledged",
                         "state/group/ConsumerGroupTable.java",
-                        "queue.get().apply(new ProgressChange.Acked(settled.offset(), 1), entryTimeMillis, ends);",
+                        "queue.get().apply(new ProgressChange.Acked(settled.offset(), 1));",
                         "",
                         "state.release.ConditionalEnqueueApplierTest.aLetterIsAddedAndItsMessageAcknowledgedOnce"),
                 new Mutant(
@@ -73,7 +73,7 @@ class AttemptMutantsTest {
                 new Mutant(
                         "a message comes again although what is made of it is stored",
                         "state/release/ConditionalEnqueueApplier.java",
-                        "together.settled().forEach(settled -> progress.ackLeased(settled));",
+                        "together.settled().forEach(progress::ackLeased);",
                         "",
                         "state.release.ConditionalEnqueueApplierTest.messagesThatBelongTogetherAreAllStoredOrNone"),
                 new Mutant(

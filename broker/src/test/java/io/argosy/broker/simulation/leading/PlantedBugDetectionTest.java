@@ -349,7 +349,7 @@ class PlantedBugDetectionTest {
                         Rule.LETTER_ONCE,
                         "the message of a dead letter comes again",
                         "state/group/ConsumerGroupTable.java",
-                        "queue.get().apply(new ProgressChange.Acked(settled.offset(), 1), entryTimeMillis, ends);",
+                        "queue.get().apply(new ProgressChange.Acked(settled.offset(), 1));",
                         "",
                         4),
                 new Fault(
@@ -456,14 +456,14 @@ class PlantedBugDetectionTest {
                         "state/group/DeletionCounts.java",
                         "if (!delivered) {",
                         "if (!delivered && !(change instanceof ProgressChange.Advanced)) {",
-                        6),
+                        70),
                 new Fault(
                         Rule.COUNTED,
                         "a restart or a snapshot loses the counts",
                         "state/group/DeletionCounts.java",
                         "writes.drainTo(batch);",
                         "writes.clear();",
-                        6),
+                        76),
                 new Fault(
                         Rule.NOT_BLOCKED,
                         "a topic with a reserve blocks the trim instead of being saved",
