@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /**
  * Collects the clients' events and checks them against the delivery guarantees. Events of one process must be added in
@@ -407,6 +408,42 @@ public final class ChaosHistoryChecker {
                     GuaranteeViolation.LETTER_EARLY,
                     text(letter.id) + " of " + letter.group.title() + ", worked on " + times + " times",
                     letter.id);
+        }
+    }
+
+    /**
+     * Checks that the broker accounts for the messages that retention deleted before the consumer group got them. Call it
+     * after all queues were read. Messages sent before the group's first delivery may precede its starting position.
+     *
+     * @param accounted the group's count of messages deleted unread, plus all dead letters that it ever had
+     */
+    public synchronized void checkDeletions(ChaosConsumerGroup group, long accounted) {
+        int[] startMillis = {Integer.MAX_VALUE};
+        IntStream.Builder missedSendMillis = IntStream.builder();
+        ledger.forEach((first, block) -> {
+            for (int i = 0; i < MessageHistoryTable.BLOCK; i++) {
+                if (block.times(group, i) > 0) {
+                    startMillis[0] = Math.min(startMillis[0], block.seenBy(group.ordinal()).got[i]);
+                } else if (block.isSent(i)
+                        && block.mustBeDelivered(i)
+                        && !block.isUncommitted(i)
+                        && group.mustGet(block.sort(i))
+                        && block.copies[i] == 0
+                        && trims.mayBeTrimmed(block, i)) {
+                    missedSendMillis.add(block.began[i]);
+                }
+            }
+        });
+        long missed = missedSendMillis
+                .build()
+                .filter(millis -> millis > startMillis[0])
+                .count();
+        if (missed > accounted) {
+            anomalies.add(
+                    GuaranteeViolation.UNCOUNTED,
+                    group.title() + " missed " + missed + " messages, and the broker accounts for " + accounted,
+                    -1,
+                    0);
         }
     }
 

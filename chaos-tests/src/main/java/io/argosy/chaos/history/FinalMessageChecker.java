@@ -106,7 +106,7 @@ final class FinalMessageChecker {
     private RecordedSendOutcome check(long id, Block block, int i) {
         ChaosMessageKind sort = block.sort(i);
         RecordedSendOutcome fate = block.fate(i);
-        if (sort == ChaosMessageKind.HALF && block.due[i] == 0) {
+        if (block.isUncommitted(i)) {
             // The transaction was never committed, so the message must not be visible.
             fate = RecordedSendOutcome.NEVER;
         }

@@ -4,6 +4,7 @@ package io.argosy.chaos.history;
 public enum GuaranteeViolation {
     LOST("acknowledged, and not in the log"),
     UNDELIVERED("acknowledged, and a group never got it"),
+    UNCOUNTED("deleted before a consumer group got it, and not counted as deleted unread"),
     VANISHED("delivered, and not in the log"),
     REFUSED("nothing of that kind was ever acknowledged to a client"),
     PHANTOM("it was never sent"),

@@ -82,6 +82,11 @@ final class MessageHistoryTable {
             return outcome == RecordedSendOutcome.STORED || (copies[index] > 0 && outcome != RecordedSendOutcome.NEVER);
         }
 
+        /** Returns whether the message belongs to a transaction that was never committed. */
+        boolean isUncommitted(int index) {
+            return sort(index) == ChaosMessageKind.HALF && due[index] == 0;
+        }
+
         GroupDeliveries seenBy(int group) {
             GroupDeliveries known = seen[group];
             if (known == null) {

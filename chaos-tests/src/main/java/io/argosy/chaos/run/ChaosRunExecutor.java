@@ -17,11 +17,13 @@ import io.argosy.client.ArgosyException;
 import io.argosy.client.QueueRef;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -169,6 +171,9 @@ final class ChaosRunExecutor {
             if (!reading.results()) {
                 groups.remove(ChaosConsumerGroup.PROCESSING);
             }
+            if (scenario.trims()) {
+                checkDeletions(groups, reading);
+            }
             wrong = wrong.or(() -> difference(reading));
         } catch (RuntimeException e) {
             brokenOff = Optional.of(e instanceof IllegalStateException ? String.valueOf(e.getMessage()) : e.toString());
@@ -309,7 +314,8 @@ final class ChaosRunExecutor {
         unused = awaitBacklog(groups, limit)
                 && PollingWaiter.waitUntil(
                         limit,
-                        () -> (history.failing() == 0 || reading.countDeadLetters() >= history.failing())
+                        () -> (history.failing() == 0
+                                        || reading.countDeadLetters(ChaosConsumerGroup.REFUSING) >= history.failing())
                                 && (!groups.contains(ChaosConsumerGroup.PROCESSING)
                                         || reading.countResults() >= history.failing()));
     }
@@ -340,6 +346,24 @@ final class ChaosRunExecutor {
                 .readTree(cluster.argosy("txn", "list", "-o", "json"))
                 .get("items")
                 .size();
+    }
+
+    private void checkDeletions(Set<ChaosConsumerGroup> groups, FinalQueueReader reading) {
+        Map<String, Long> counts = new HashMap<>();
+        try {
+            new ObjectMapper()
+                    .readTree(cluster.argosy("group", "list", "-o", "json"))
+                    .get("items")
+                    .forEach(item -> counts.put(
+                            item.get("name").asText(),
+                            item.path("deletedUnread").asLong()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        for (ChaosConsumerGroup group : groups) {
+            observer.history()
+                    .checkDeletions(group, counts.getOrDefault(group.title(), 0L) + reading.countDeadLetters(group));
+        }
     }
 
     private void strike(ChaosFaultSchedule plan, FaultInjectionContext context) {

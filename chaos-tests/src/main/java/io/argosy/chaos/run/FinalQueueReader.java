@@ -178,12 +178,9 @@ final class FinalQueueReader implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns the size of the dead-letter queue of the consumer group that rejects every message
-     * ({@link ChaosConsumerGroup#REFUSING}).
-     */
-    long countDeadLetters() {
-        return queuesOf(DLQ_PREFIX + ChaosConsumerGroup.REFUSING.title()).stream()
+    /** Returns how many messages were ever moved to the consumer group's dead-letter queue. */
+    long countDeadLetters(ChaosConsumerGroup group) {
+        return queuesOf(DLQ_PREFIX + group.title()).stream()
                 .mapToLong(reader::endOffset)
                 .sum();
     }

@@ -83,6 +83,14 @@ class ChaosHistoryCheckerTest {
             return this;
         }
 
+        /** Retention deletes a message from before the consumer group's start, one that it got and one that it missed. */
+        void deletesThree(long counted) {
+            sent(0, ChaosMessageKind.ORDERED, 1).stored(0, 0, 2).ordinary(1, 1);
+            sent(2, ChaosMessageKind.ORDERED, 20).stored(2, 2, 21);
+            history.begins(0, 3);
+            history.checkDeletions(ChaosConsumerGroup.SIMPLE, counted);
+        }
+
         /** Sent, stored and delivered, all in order. */
         Story ordinary(long id, long offset) {
             return sent(id, ChaosMessageKind.ORDERED, 10 * id)
@@ -105,6 +113,7 @@ class ChaosHistoryCheckerTest {
                         story -> story.sent(0, ChaosMessageKind.ORDERED, 1)
                                 .stored(0, 0, 2)
                                 .found(0, 0)),
+                bad(GuaranteeViolation.UNCOUNTED, story -> story.deletesThree(0)),
                 // No answer told that it is there, but it is.
                 bad(
                         GuaranteeViolation.UNDELIVERED,
@@ -332,6 +341,15 @@ class ChaosHistoryCheckerTest {
         assertThat(story.history.anomalies().isEmpty()).isTrue();
         assertThat(totals.unknown()).isEqualTo(2);
         assertThat(totals.unknownButStored()).isEqualTo(1);
+    }
+
+    @Test
+    void onlyDeletedMessagesThatAConsumerGroupMissedMustBeCounted() {
+        Story story = new Story();
+
+        story.deletesThree(1);
+
+        assertThat(story.history.anomalies().isEmpty()).isTrue();
     }
 
     @Test
