@@ -251,13 +251,14 @@ final class Site implements AutoCloseable {
         return String.join(",", first.values());
     }
 
-    Run tryPromote(String mode) {
-        return run("backup", "promote", "--admin", admins(), mode, "--yes");
+    Run tryPromote(String... options) {
+        return run(Stream.concat(Stream.of("backup", "promote", "--admin", admins(), "--yes"), Stream.of(options))
+                .toArray(String[]::new));
     }
 
     /** Promotes all broker groups, and waits until clients can use them. */
-    Run promote(String mode) {
-        Run promoted = tryPromote(mode);
+    Run promote(String... options) {
+        Run promoted = tryPromote(options);
         assertThat(promoted.code()).as(promoted.err()).isZero();
         awaitReady();
         return promoted;

@@ -35,6 +35,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,11 +57,13 @@ class StandbyTest {
             standby.restoreAll(NEWEST).awaitRestores("following");
             Map<Place, String> acknowledged = send(producer, "orders", "kept-", 100);
 
-            primary.succeed("backup", "hand-over", "--yes");
+            String[] options = handOver(primary);
             assertThatThrownBy(() -> send(producer, "orders", "late-", 1))
                     .isInstanceOf(ArgosyException.Refused.class)
                     .hasMessageContaining("handed over to another cluster");
-            standby.promote("--take-over");
+            assertThat(standby.tryPromote("--take-over", "--dry-run").out())
+                    .containsPattern("g1 +store-owner +passed +fences");
+            assertThat(standby.promote(options).err()).contains("the backup reaches");
 
             assertContinuesAfter(standby, acknowledged);
             await().untilAsserted(() ->
@@ -100,8 +103,7 @@ class StandbyTest {
                                 .count()
                         == 2);
 
-                primary.succeed("backup", "hand-over", "--yes");
-                standby.promote("--take-over");
+                standby.promote(handOver(primary));
 
                 assertThatThrownBy(load::join).hasCauseInstanceOf(ArgosyException.class);
             }
@@ -362,6 +364,18 @@ class StandbyTest {
                 assertThat(read(client, "orders")).isEqualTo(expected);
             }
         }
+    }
+
+    /** Hands over, and returns the printed options of the promotion. */
+    private static String[] handOver(Site primary) {
+        String printed = primary.succeed("backup", "hand-over", "--yes").out();
+        return Pattern.compile("--take-over( --expect-mark \\S+)+")
+                .matcher(printed)
+                .results()
+                .findFirst()
+                .orElseThrow()
+                .group()
+                .split(" ", -1);
     }
 
     /** Checks that a promoted site has the acknowledged messages, and stores new ones at other offsets. */
