@@ -48,6 +48,12 @@ final class BackupConfigKeys {
             DEFAULT.bytesPerSecond(),
             "Maximum upload rate of the backup; 0 means unlimited. Below the rate at which the log grows, the backup"
                     + " falls behind and finally has a gap");
+    static final ConfigKey<Long> SCRUB_RATE = ConfigKey.of(
+            "backup.scrubBytesPerSecond",
+            ConfigValueType.bytes(0, 64L << 30),
+            DEFAULT.scrubBytesPerSecond(),
+            "Maximum rate at which the leader downloads the backup, at most once a day, to find damaged objects and upload"
+                    + " them again; 0 turns this off");
     static final ConfigKey<Optional<String>> S3_ENDPOINT = ConfigKey.of(
             "backup.s3.endpoint",
             ConfigValueType.optional(ConfigValueType.text(Pattern.compile("https?://\\S+"), "an http or https URL")),
@@ -83,6 +89,7 @@ final class BackupConfigKeys {
                         config.get(S3_ENDPOINT),
                         config.get(S3_REGION),
                         config.get(S3_PATH_STYLE),
-                        config.get(S3_CREATE_ONLY_HEADER)));
+                        config.get(S3_CREATE_ONLY_HEADER)),
+                config.get(SCRUB_RATE));
     }
 }

@@ -306,6 +306,7 @@ final class BrokerConfigKeys {
             BackupConfigKeys.INTERVAL,
             BackupConfigKeys.CHECKPOINT_INTERVAL,
             BackupConfigKeys.RATE,
+            BackupConfigKeys.SCRUB_RATE,
             BackupConfigKeys.S3_ENDPOINT,
             BackupConfigKeys.S3_REGION,
             BackupConfigKeys.S3_PATH_STYLE,
@@ -313,6 +314,7 @@ final class BrokerConfigKeys {
             RestoreConfigKeys.FROM,
             RestoreConfigKeys.TO,
             RestoreConfigKeys.TIMELINE,
+            RestoreConfigKeys.SALVAGE,
             REGISTRATION_HEARTBEAT);
 
     private BrokerConfigKeys() {}

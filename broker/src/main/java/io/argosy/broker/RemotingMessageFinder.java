@@ -175,7 +175,9 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
                                         queues.locate(found.topicId(), queueId, offset, 1),
                                         Integer.MAX_VALUE)
                                 .join()) {
-                            messages.add(message(each.bytes(), queueId, each.offset(), each.timestampMillis()));
+                            if (!each.isLost()) {
+                                messages.add(message(each.bytes(), queueId, each.offset(), each.timestampMillis()));
+                            }
                         }
                     }
                     return messages;

@@ -44,6 +44,13 @@ final class RestoreConfigKeys {
             "Timeline to restore, as `argosy backup verify` lists it. By default, the timeline that was current at the"
                     + " restored time");
 
+    static final ConfigKey<Boolean> SALVAGE = ConfigKey.of(
+            "restore.salvage",
+            ConfigValueType.bool(),
+            false,
+            "Whether the restore continues past damaged or missing objects; the same on all replicas. `argosy backup"
+                    + " promote` lists the lost offsets, and needs `--accept-loss damaged-messages`");
+
     private RestoreConfigKeys() {}
 
     /**
@@ -54,6 +61,10 @@ final class RestoreConfigKeys {
      */
     static Optional<RestoreConfig> configOf(ResolvedConfig config) {
         if (config.get(FROM).isEmpty()) {
+            if (config.get(SALVAGE)) {
+                throw new ConfigException(
+                        List.of(config.conflict(SALVAGE.name() + " needs restore.from", SALVAGE, FROM)));
+            }
             for (ConfigKey<? extends Optional<?>> key : List.of(TO, TIMELINE)) {
                 if (config.get(key).isPresent()) {
                     throw new ConfigException(List.of(config.conflict(key.name() + " needs restore.from", key, FROM)));
@@ -62,6 +73,6 @@ final class RestoreConfigKeys {
         }
         return config.get(FROM)
                 .map(from -> new RestoreConfig(
-                        from, config.get(TO), config.get(TIMELINE).map(UUID::fromString)));
+                        from, config.get(TO), config.get(TIMELINE).map(UUID::fromString), config.get(SALVAGE)));
     }
 }

@@ -40,7 +40,7 @@ public final class BackupMetrics {
                 info -> info.getGapsList().stream().filter(BackupGap::getRecent).count());
         gauges.add(
                 "broken",
-                "1 if the backup has diverged, failed its daily verification, or has no recent checkpoint",
+                "1 if the backup has diverged, has a damaged object, or has no recent checkpoint",
                 info -> info.getState() == BackupInfo.State.DIVERGED
                                 || !info.getDamage().isEmpty()
                                 || info.getCheckpointOverdue()

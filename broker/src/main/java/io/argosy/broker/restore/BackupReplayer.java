@@ -60,7 +60,12 @@ final class BackupReplayer implements Closeable {
      * @param knownEndIndex the last entry of the backup, as of the last time that it was readable
      * @param users the users and permissions in the replayed state
      */
-    record Replayed(Progress progress, String timeline, long knownEndIndex, Optional<ReplaceClusterSettings> users) {}
+    record Replayed(
+            Progress progress,
+            String timeline,
+            long knownEndIndex,
+            Optional<ReplaceClusterSettings> users,
+            SalvageLoss lost) {}
 
     /**
      * The size of the log, and of trimmed files whose space can be reclaimed.
@@ -109,7 +114,7 @@ final class BackupReplayer implements Closeable {
 
     BackupReplayer(RestoringReplica.Dependencies dependencies, RestoreFile file) {
         this.config = dependencies.config();
-        this.archive = dependencies.archive();
+        this.archive = config.salvage() ? () -> dependencies.archive().open().salvaging() : dependencies.archive();
         this.file = file;
         this.storage = dependencies.storage();
         this.group = dependencies.raft().groupName();
@@ -177,7 +182,9 @@ final class BackupReplayer implements Closeable {
                     progress,
                     file.record().getTimeline(),
                     followed.map(timeline -> timeline.head().last().index()).orElse(0L),
-                    store.flatMap(open -> open.state().settings().current()));
+                    store.flatMap(open -> open.state().settings().current()),
+                    store.map(open -> SalvageLoss.of(file.record().getLostList(), open.state()))
+                            .orElse(SalvageLoss.NONE));
         } finally {
             lock.unlock();
         }
@@ -255,6 +262,7 @@ final class BackupReplayer implements Closeable {
 
     private void finish(Promotion promotion) throws IOException {
         boolean usable = isOn(promotion.getTimeline())
+                && file.record().getLostList().equals(promotion.getLostList())
                 && hasDataUpTo(promotion.getEndIndex())
                 && openStore().isConsistent();
         if (!usable) {
@@ -275,17 +283,17 @@ final class BackupReplayer implements Closeable {
             boolean unused = hasDataUpTo(Long.MAX_VALUE);
         }
         Timeline timeline = chooseTimeline();
-        RestorePlan plan =
-                config.to().isPresent() ? timeline.planAt(config.to().get().toEpochMilli()) : timeline.planNewest();
+        RestorePlan plan = plan(timeline);
         long limit = config.to().isPresent() ? plan.end().index() : Long.MAX_VALUE;
         if (!hasDataUpTo(limit)
+                || (!config.salvage() && file.record().getLostCount() > 0)
                 || !continues(timeline)
                 || !holds(timeline.head(), openStore().lastIndex(), plan.end().index())) {
             if (!mayInstall) {
                 throw new IOException("the backup no longer continues from entry "
                         + store.map(ReplayTarget::lastIndex).orElse(0L) + ", so the replay starts again");
             }
-            install(timeline, plan);
+            install(timeline, plan, 0);
         } else if (loadedMillis == 0) {
             log.info(
                     "resuming the replay timeline={} afterIndex={}",
@@ -293,6 +301,29 @@ final class BackupReplayer implements Closeable {
                     openStore().lastIndex());
         }
         return read(timeline, limit, plan.end().index());
+    }
+
+    private RestorePlan plan(Timeline timeline) throws IOException {
+        return config.to().isPresent() ? timeline.planAt(config.to().get().toEpochMilli()) : timeline.planNewest();
+    }
+
+    /** Starts again from a checkpoint that contains the effects of a lost entry. */
+    private void restartAfter(long lostIndex) throws IOException {
+        Timeline timeline = followed.orElseThrow();
+        RestorePlan plan = plan(timeline);
+        if (plan.checkpoint().index() < lostIndex || passEndsAtPromotion) {
+            throw new ArchiveException(
+                    "entry " + lostIndex + " is lost and no usable checkpoint follows it, so nothing after "
+                            + Instant.ofEpochMilli(openStore().state().machine().entryTimeMillis()) + " can be salvaged"
+                            + (config.to().isPresent()
+                                    ? ": set restore.to to an earlier time, or to one after the next checkpoint"
+                                    : ""));
+        }
+        install(timeline, plan, lostIndex);
+        read(
+                timeline,
+                config.to().isPresent() ? plan.end().index() : Long.MAX_VALUE,
+                plan.end().index());
     }
 
     private Pass read(Timeline timeline, long limit, long endIndex) throws IOException {
@@ -387,19 +418,37 @@ final class BackupReplayer implements Closeable {
                                 && gap.last().index() < toIndex);
     }
 
-    /** Replaces the store by a checkpoint. An earlier checkpoint stands in for a damaged one. */
-    private void install(Timeline timeline, RestorePlan wanted) throws IOException {
+    /**
+     * Replaces the store by a checkpoint. An earlier checkpoint stands in for a damaged one.
+     *
+     * @param lostIndex a lost entry that the checkpoint must contain, or 0
+     */
+    private void install(Timeline timeline, RestorePlan wanted, long lostIndex) throws IOException {
         RestorePlan plan = wanted;
         while (true) {
             try {
                 download(timeline, plan);
                 break;
             } catch (DamagedObjectException e) {
-                plan = timeline.planFromEarlierCheckpoint(plan).orElseThrow(() -> e);
+                Optional<RestorePlan> earlier = timeline.planFromEarlierCheckpoint(plan)
+                        .filter(found -> found.checkpoint().index() >= lostIndex);
+                if (earlier.isEmpty()
+                        && config.salvage()
+                        && lostIndex == 0
+                        && holds(timeline.head(), 0, plan.end().index())) {
+                    log.error("no checkpoint is intact, so the whole log is replayed reason={}", e.getMessage());
+                    replaceStore(timeline.head().start(), false);
+                    return;
+                }
+                plan = earlier.orElseThrow(() -> e);
                 log.error("a checkpoint of the backup is damaged, so an earlier one is used reason={}", e.getMessage());
             }
         }
-        replaceStore(plan.previous(), true);
+        replaceStore(
+                lostIndex > 0 && plan.previous().index() < Salvage.BASE_INDEX
+                        ? timeline.positionAt(Salvage.BASE_INDEX)
+                        : plan.previous(),
+                true);
         log.info(
                 "replaying the backup timeline={} checkpointIndex={} fromIndex={} toIndex={}",
                 timeline.id(),
@@ -427,7 +476,7 @@ final class BackupReplayer implements Closeable {
     private void replaceStore(LogPosition base, boolean fromDownload) throws IOException {
         requireRunning();
         closeStore();
-        file.update(record -> record.clearTimeline());
+        file.update(record -> record.clearTimeline().clearLost());
         Membership membership = file.membership().orElseThrow();
         store = Optional.of(storage.create(membership, base, fromDownload));
     }
@@ -437,7 +486,12 @@ final class BackupReplayer implements Closeable {
         Pass current = pass.orElseThrow();
         EntryReader.Result result = current.reader.next();
         if (result instanceof EntryReader.Entries chunk) {
-            write(open -> open.append(chunk.entries()));
+            write(open -> Salvage.append(chunk.entries(), open, file));
+            if (openStore().lastIndex()
+                    < chunk.previous().index() + chunk.entries().size()) {
+                restartAfter(openStore().lastIndex() + 1);
+                return true;
+            }
             loadedMillis = chunk.entries().get(chunk.entries().size() - 1).timeMillis();
             if (openStore().lastIndex() > current.endIndex || grownNanos.isPresent()) {
                 grownNanos = OptionalLong.of(nanoClock.getAsLong());
@@ -531,7 +585,9 @@ final class BackupReplayer implements Closeable {
         if (stopping) {
             return;
         }
-        String reason = reason(failure);
+        boolean damaged =
+                failure instanceof DamagedObjectException || failure.getCause() instanceof DamagedObjectException;
+        String reason = reason(failure) + (damaged && !config.salvage() ? Salvage.ADVICE : "");
         if (failure instanceof RuntimeException && !reason.equals(progress.problem)) {
             log.warn("the replay failed", failure);
         }

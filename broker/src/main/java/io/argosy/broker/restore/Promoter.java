@@ -20,6 +20,7 @@ import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.proto.v1.ChangeNote;
 import io.argosy.proto.v1.CheckResult;
+import io.argosy.proto.v1.LostEntries;
 import io.argosy.proto.v1.NoteKind;
 import io.argosy.proto.v1.PassedOnBy;
 import io.argosy.proto.v1.PromoteStandbyRequest;
@@ -221,6 +222,10 @@ record Promoter(
                 nowMillis,
                 dependencies.random().nextLong(TICKET_SHIFT_MIN, TICKET_SHIFT_MAX),
                 takeOver ? Optional.of(UUID.fromString(timeline)) : Optional.empty()));
+        List<LostEntries> lost = checked.replayed().lost().entries();
+        if (dependencies.config().salvage() || !lost.isEmpty()) {
+            commands.addAll(Salvage.commands(lost, nowMillis));
+        }
         if (checked.newerUsers().isPresent()) {
             commands.addAll(installUsers(
                     checked.replayed().users(), checked.newerUsers().get(), caller, nowMillis));
@@ -242,6 +247,7 @@ record Promoter(
                 .setTakeOver(takeOver)
                 .setTimeline(timeline)
                 .setEndIndex(end.index())
+                .addAllLost(lost)
                 .setEndMillis(end.timeMillis())
                 .setMark(request.getExpectedMark())
                 .setTerm(Math.max(

@@ -128,6 +128,7 @@ final class PromotionChecks {
                 .setEndIndex(end.index())
                 .setEndMillis(end.timeMillis())
                 .setFenced(isFenced());
+        salvage().ifPresent(check -> report.addChecks(check.setName("salvage")));
         config.to().ifPresent(time -> report.addChecks(restoreTime(time).setName("restore-time")));
         return new Result(report.build(), replayed, end, backup, newerUsers, nowMillis());
     }
@@ -392,6 +393,23 @@ final class PromotionChecks {
                         PromotionLoss.USER_SECRETS,
                         "no user can log in, because the cluster secret of replica " + locked + " does not decrypt the"
                                 + " users' secrets. Install the original cluster's secret file on all replicas");
+    }
+
+    /** Returns empty if the restore involves no salvage. */
+    private Optional<PromotionCheck.Builder> salvage() {
+        SalvageLoss lost = replayed.lost();
+        int self = dependencies.raft().self().value();
+        long ownIndex = replayed.progress().position().orElseThrow().index();
+        Optional<String> conflict = members.stream()
+                .flatMap(member -> lost.conflictWith(member, self, ownIndex).stream())
+                .findFirst();
+        if (conflict.isPresent() || (!config.salvage() && lost.entries().isEmpty())) {
+            return conflict.map(PromotionChecks::failed);
+        }
+        return Optional.of(
+                lost.queues().isEmpty()
+                        ? passed("the replayed entries lack no retained message")
+                        : loss(PromotionLoss.DAMAGED_MESSAGES, lost.describe(self)));
     }
 
     private PromotionCheck.Builder space() {

@@ -11,5 +11,12 @@ import java.util.UUID;
  * @param to the point in time to restore; empty for a standby, which keeps replaying the newest entries
  * @param timeline the ID of the log history to restore, if the backup has several; empty for the one that was being
  *     written at the time {@code to}
+ * @param salvage whether to continue past damaged objects
  */
-public record RestoreConfig(String from, Optional<Instant> to, Optional<UUID> timeline) {}
+public record RestoreConfig(String from, Optional<Instant> to, Optional<UUID> timeline, boolean salvage) {
+
+    /** Creates the settings of a restore that stops at a damaged object. */
+    public RestoreConfig(String from, Optional<Instant> to, Optional<UUID> timeline) {
+        this(from, to, timeline, false);
+    }
+}

@@ -31,12 +31,26 @@ public final class Archive {
     private final VerifiedStore store;
     private final String group;
     private final String directory;
+    private final boolean salvages;
 
     /** Creates a view of a broker group's backup. The caller remains responsible for closing the store. */
     public Archive(ObjectStore store, ArchiveKeys keys, String group) {
-        this.store = new VerifiedStore(store, keys);
+        this(new VerifiedStore(store, keys), group, false);
+    }
+
+    private Archive(VerifiedStore store, String group, boolean salvages) {
+        this.store = store;
+        this.salvages = salvages;
         this.group = group;
         this.directory = escape(group) + "/";
+    }
+
+    /**
+     * Returns a view whose timelines read past damaged objects, and report unreadable entries as
+     * {@linkplain ArchivedEntry#isLost lost}. It can overlook a seal, so it must not be used for writing.
+     */
+    public Archive salvaging() {
+        return new Archive(store, group, true);
     }
 
     /** Returns the names of the broker groups that have a timeline in a store. */
@@ -323,7 +337,7 @@ public final class Archive {
      * timelines. Like {@link #verify(boolean, VerificationProgress)} without {@code readContents}, but also downloads
      * the pieces of the newest checkpoint, because later checkpoints reuse them and would inherit their damage.
      *
-     * @param suspect selects further checkpoint pieces to download, by key
+     * @param suspect selects further chunks and checkpoint pieces to download, by key
      */
     public VerificationReport verifyForWriter(UUID id, Predicate<String> suspect, VerificationProgress progress)
             throws IOException {
@@ -381,8 +395,8 @@ public final class Archive {
                         "The backup of the broker group " + group + " has no timeline " + id + "."));
     }
 
-    private static Optional<Timeline> open(Journal journal) throws IOException {
-        return journal.readHead(Optional.empty()).map(head -> new Timeline(journal, head));
+    private Optional<Timeline> open(Journal journal) throws IOException {
+        return Timeline.open(journal, salvages);
     }
 
     private List<Journal> journals() throws IOException {

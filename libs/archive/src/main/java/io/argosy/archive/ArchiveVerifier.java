@@ -21,8 +21,8 @@ final class ArchiveVerifier {
 
     private final boolean readContents;
 
-    /** If present, the pieces of the newest checkpoint and the pieces with these keys are always downloaded. */
-    private final Optional<Predicate<String>> suspectPieces;
+    /** If present, the pieces of the newest checkpoint and the objects with these keys are always downloaded. */
+    private final Optional<Predicate<String>> suspects;
 
     private final VerificationProgress progress;
 
@@ -31,9 +31,9 @@ final class ArchiveVerifier {
 
     private long unlistedProblems;
 
-    ArchiveVerifier(boolean readContents, Optional<Predicate<String>> suspectPieces, VerificationProgress progress) {
+    ArchiveVerifier(boolean readContents, Optional<Predicate<String>> suspects, VerificationProgress progress) {
         this.readContents = readContents;
-        this.suspectPieces = suspectPieces;
+        this.suspects = suspects;
         this.progress = progress;
     }
 
@@ -227,7 +227,8 @@ final class ArchiveVerifier {
             objects++;
             String key = chunk.object().key();
             try {
-                if (readContents) {
+                if (readContents
+                        || suspects.filter(suspect -> suspect.test(key)).isPresent()) {
                     timeline.readChunk(chunk);
                     return;
                 }
@@ -251,7 +252,7 @@ final class ArchiveVerifier {
 
         /** Selects, by key, the checkpoint pieces whose hash is checked, and not only their size. */
         private Predicate<String> piecesToDownload() throws IOException {
-            if (suspectPieces.isEmpty() || head.checkpoints().isEmpty()) {
+            if (suspects.isEmpty() || head.checkpoints().isEmpty()) {
                 return key -> readContents;
             }
             Checkpoint newest = head.checkpoints().get(head.checkpoints().size() - 1);
@@ -260,9 +261,9 @@ final class ArchiveVerifier {
                 CheckpointManifest.read(store, newest).pieces().forEach(piece -> reusable.add(piece.key()));
             } catch (DamagedObjectException e) {
                 // The check of that checkpoint reads the manifest again, and reports the damage.
-                return suspectPieces.get();
+                return suspects.get();
             }
-            return suspectPieces.get().or(reusable::contains);
+            return suspects.get().or(reusable::contains);
         }
 
         private boolean checkCheckpoint(Checkpoint checkpoint, Predicate<String> download) throws IOException {

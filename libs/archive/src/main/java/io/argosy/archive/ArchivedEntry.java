@@ -11,6 +11,21 @@ import java.nio.ByteBuffer;
  */
 public record ArchivedEntry(long index, long term, byte type, long timeMillis, int payloadCrc, ByteBuffer payload) {
 
+    private static final byte LOST = -1;
+
+    /** Returns a stand-in for an unreadable entry, with the term and the time of the given position. */
+    static ArchivedEntry lost(long index, LogPosition known) {
+        return new ArchivedEntry(index, known.term(), LOST, known.timeMillis(), 0, ByteBuffer.allocate(0));
+    }
+
+    /**
+     * Returns whether a {@linkplain Archive#salvaging salvage} could not read this entry. It then has no payload, and its
+     * term and time may be those of a later entry.
+     */
+    public boolean isLost() {
+        return type == LOST;
+    }
+
     /** Returns a view of the payload with an independent position. */
     @Override
     public ByteBuffer payload() {

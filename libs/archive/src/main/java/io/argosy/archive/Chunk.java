@@ -14,11 +14,25 @@ record Chunk(LogPosition previous, List<ArchivedEntry> entries) {
 
     static final int ENTRY_HEADER_BYTES = 25;
 
+    /** The size of the preceding position and the number of entries. */
+    static final int HEADER_BYTES = 32;
+
     /** Returns the position of an entry of this chunk, or of the preceding entry. */
     LogPosition positionAt(long index) {
         return index == previous.index()
                 ? previous
                 : entries.get((int) (index - previous.index() - 1)).position();
+    }
+
+    LogPosition last() {
+        return positionAt(previous.index() + entries.size());
+    }
+
+    /** Returns the entries from {@code fromIndex} up to {@code toIndex}, or up to the end of the chunk if that is earlier. */
+    EntryReader.Entries between(long fromIndex, long toIndex) {
+        return new EntryReader.Entries(
+                positionAt(fromIndex - 1), entries.subList((int) (fromIndex - 1 - previous.index()), (int)
+                        Math.min(entries.size(), toIndex - previous.index())));
     }
 
     /** Returns the content as a list of buffers, without copying the payloads. */

@@ -11,7 +11,7 @@ public final class ChunkBuilder {
     public static final int TARGET_BYTES = 8 << 20;
 
     /** Bounds the memory of a chunk that consists of very small entries. */
-    private static final int ENTRIES_MAX = 32_768;
+    static final int ENTRIES_MAX = 32_768;
 
     private final LogPosition previous;
     private final List<ArchivedEntry> entries = new ArrayList<>();

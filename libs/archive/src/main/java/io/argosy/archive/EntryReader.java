@@ -63,12 +63,20 @@ public final class EntryReader {
     public Result next() throws IOException {
         try {
             return read();
-        } catch (IOException e) {
+        } catch (DamagedObjectException e) {
             rewind();
-            if (e instanceof DamagedObjectException
-                    && requestIndex <= timeline.refresh().start().index()) {
+            JournalHead head = timeline.refresh();
+            if (requestIndex <= head.start().index()) {
                 return new Unavailable(requestIndex);
             }
+            if (!head.holds(requestIndex, requestIndex, head.gaps())) {
+                throw e;
+            }
+            Entries salvaged = timeline.salvage(e).read(requestIndex, toIndex);
+            requestIndex += salvaged.entries().size();
+            return salvaged;
+        } catch (IOException e) {
+            rewind();
             throw e;
         }
     }
@@ -86,11 +94,7 @@ public final class EntryReader {
         if (first != null) {
             Chunk chunk = first.download().await();
             pending.removeFirst();
-            long firstIndex = chunk.previous().index() + 1;
-            return new Entries(
-                    chunk.positionAt(first.fromIndex() - 1),
-                    chunk.entries()
-                            .subList((int) (first.fromIndex() - firstIndex), (int) (first.toIndex() - firstIndex + 1)));
+            return chunk.between(first.fromIndex(), first.toIndex());
         }
         if (requestIndex > toIndex) {
             return new Finished();

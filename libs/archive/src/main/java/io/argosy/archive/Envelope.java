@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.zip.CRC32C;
@@ -70,6 +71,27 @@ final class Envelope {
      * start of the given array.
      */
     static ByteBuffer unwrap(String key, byte[] stored, ArchiveKeys keys) throws ArchiveException {
+        Blocks blocks = unwrapBlocks(key, stored, keys);
+        if (!blocks.damaged.isEmpty()) {
+            throw new DamagedObjectException(
+                    key,
+                    "fails its integrity check in block " + blocks.damaged.nextSetBit(0)
+                            + ": it was altered, or copied from another name");
+        }
+        return blocks.content;
+    }
+
+    /** The content of an object, whose bytes are undefined in the damaged blocks. */
+    record Blocks(ByteBuffer content, BitSet damaged) {
+
+        boolean isIntact(long position, long length) {
+            int next = damaged.nextSetBit((int) (position / BLOCK_BYTES));
+            return length == 0 || next < 0 || (long) next * BLOCK_BYTES >= position + length;
+        }
+    }
+
+    /** Like {@link #unwrap}, but continues after a damaged block. */
+    static Blocks unwrapBlocks(String key, byte[] stored, ArchiveKeys keys) throws ArchiveException {
         ByteBuffer header = ByteBuffer.wrap(stored);
         if (stored.length < HEADER_BYTES) {
             throw new DamagedObjectException(key, "is truncated to " + stored.length + " bytes");
@@ -92,17 +114,13 @@ final class Envelope {
 
         BlockCipher cipher = new BlockCipher(key, stored, contentBytes, keys.find(header.getLong(), key));
         byte[] block = new byte[Math.min(BLOCK_BYTES, contentBytes)];
+        BitSet damaged = new BitSet();
         for (int number = 0; number < blocks(contentBytes); number++) {
             int length = lengthOf(number, contentBytes);
-            if (!cipher.decrypt(number, stored, length, block)) {
-                throw new DamagedObjectException(
-                        key,
-                        "fails its integrity check in block " + number
-                                + ": it was altered, or copied from another name");
-            }
+            damaged.set(number, !cipher.decrypt(number, stored, length, block));
             System.arraycopy(block, 0, stored, number * BLOCK_BYTES, length);
         }
-        return ByteBuffer.wrap(stored).slice(0, contentBytes);
+        return new Blocks(ByteBuffer.wrap(stored).slice(0, contentBytes), damaged);
     }
 
     static DamagedObjectException wrongSize(String key, long actualBytes, long expectedBytes) {

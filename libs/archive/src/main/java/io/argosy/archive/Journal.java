@@ -77,8 +77,13 @@ final class Journal {
      * readers to the newest journal record.
      */
     List<Long> markers() throws IOException {
+        return numbers(TimelineLayout.HEAD);
+    }
+
+    /** Returns, in ascending order, the numbers of the objects of one kind. */
+    List<Long> numbers(String kind) throws IOException {
         List<Long> numbers = new ArrayList<>();
-        forEachNumber(TimelineLayout.HEAD, numbers::add);
+        forEachNumber(kind, numbers::add);
         return numbers;
     }
 

@@ -53,6 +53,10 @@ public final class JournalWriter {
         return timeline.head();
     }
 
+    Timeline timeline() {
+        return timeline;
+    }
+
     /** Reads the newest state from the store. */
     public synchronized JournalHead refresh() throws IOException {
         return timeline.refresh();

@@ -25,11 +25,33 @@ import java.util.stream.Stream;
 public final class Timeline {
 
     private final Journal journal;
+    private final boolean salvages;
     private final AtomicReference<JournalHead> head;
 
     Timeline(Journal journal, JournalHead head) {
+        this(journal, head, false);
+    }
+
+    private Timeline(Journal journal, JournalHead head, boolean salvages) {
+        this.salvages = salvages;
         this.journal = journal;
         this.head = new AtomicReference<>(head);
+    }
+
+    static Optional<Timeline> open(Journal journal, boolean salvages) throws IOException {
+        return readHead(journal, Optional.empty(), salvages).map(head -> new Timeline(journal, head, salvages));
+    }
+
+    private static Optional<JournalHead> readHead(Journal journal, Optional<JournalHead> known, boolean salvages)
+            throws IOException {
+        try {
+            return journal.readHead(known);
+        } catch (DamagedObjectException e) {
+            if (!salvages) {
+                throw e;
+            }
+            return Optional.of(new JournalSalvage(journal).head().orElseThrow(() -> e));
+        }
     }
 
     public UUID id() {
@@ -42,7 +64,7 @@ public final class Timeline {
 
     /** Reads the newest state from the store. This takes three small requests if nothing has changed. */
     public JournalHead refresh() throws IOException {
-        journal.readHead(Optional.of(head())).ifPresent(this::advance);
+        readHead(journal, Optional.of(head()), salvages).ifPresent(this::advance);
         return head();
     }
 
@@ -65,7 +87,12 @@ public final class Timeline {
             throw new NotRestorableException(Optional.of(Instant.ofEpochMilli(timeMillis)), before, after);
         }
         LogPosition periodEnd = containing.get().to();
-        LogPosition end = periodEnd.timeMillis() == timeMillis ? periodEnd : lastAtOrBefore(now, periodEnd, timeMillis);
+        LogPosition end;
+        try {
+            end = periodEnd.timeMillis() == timeMillis ? periodEnd : lastAtOrBefore(now, periodEnd, timeMillis);
+        } catch (DamagedObjectException e) {
+            end = salvage(e).lastAtOrBefore(timeMillis).orElseThrow(() -> e);
+        }
         return plan(now, end.index(), end).orElseThrow();
     }
 
@@ -104,10 +131,16 @@ public final class Timeline {
         // Get the position from the chunk that holds the next entry. A restore needs that chunk anyway, and should not
         // fail because an earlier chunk is damaged.
         JournalSection section = now.sectionOf(index + 1);
-        ChunkRef chunk = new ChunkCursor(journal, section, index + 1, Runnable::run).chunkOf(index + 1, section);
-        return chunk.previous().index() == index
-                ? chunk.previous()
-                : readChunk(chunk).positionAt(index);
+        try {
+            ChunkRef chunk = new ChunkCursor(journal, section, index + 1, Runnable::run).chunkOf(index + 1, section);
+            return chunk.previous().index() == index
+                    ? chunk.previous()
+                    : readChunk(chunk).positionAt(index);
+        } catch (DamagedObjectException e) {
+            return index == now.start().index()
+                    ? now.start()
+                    : salvage(e).read(index + 1, index + 1).previous();
+        }
     }
 
     /**
@@ -179,6 +212,14 @@ public final class Timeline {
      */
     public EntryReader read(long fromIndex, long toIndex, Executor readAhead) {
         return new EntryReader(this, fromIndex, toIndex, readAhead);
+    }
+
+    /** Returns the reader that works around the damage, or throws the damage if this is not a salvage. */
+    EntrySalvage salvage(DamagedObjectException damage) throws DamagedObjectException {
+        if (!salvages) {
+            throw damage;
+        }
+        return new EntrySalvage(this, head());
     }
 
     Journal journal() {

@@ -19,6 +19,7 @@ record TimelineLayout(String groupDirectory, UUID timeline) {
     static final String STATE = "state";
     static final String MANIFEST = "manifest";
     static final String USERS = "users";
+    static final String SCRUB = "scrub";
 
     private static final Pattern NUMBERS = Pattern.compile("/([0-8]\\d{18})(?:-([0-8]\\d{18}))?(?:-[0-9a-f-]+)?$");
 
@@ -41,6 +42,10 @@ record TimelineLayout(String groupDirectory, UUID timeline) {
 
     String headMarker(long number) {
         return directory(HEAD) + digits(number);
+    }
+
+    String scrubPosition(long number) {
+        return directory(SCRUB) + digits(number);
     }
 
     String expiredMarker() {
@@ -67,6 +72,12 @@ record TimelineLayout(String groupDirectory, UUID timeline) {
             return OptionalLong.empty();
         }
         return OptionalLong.of(Long.parseLong(numbers.group(numbers.group(2) == null ? 1 : 2)));
+    }
+
+    /** Returns the first log index in the key of a chunk; empty for a key that this class did not produce. */
+    static OptionalLong firstIndexOf(String key) {
+        Matcher numbers = NUMBERS.matcher(key);
+        return numbers.find() ? OptionalLong.of(Long.parseLong(numbers.group(1))) : OptionalLong.empty();
     }
 
     private static String digits(long number) {

@@ -3,6 +3,7 @@ package io.argosy.archive;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.HexFormat;
 import java.util.List;
@@ -83,6 +84,25 @@ final class VerifiedStore {
             throw new DamagedObjectException(ref.key(), "does not have the SHA-256 hash that the journal lists");
         }
         return content;
+    }
+
+    /** Reads an object that may be damaged. The blocks that a truncated object lacks count as damaged. */
+    Envelope.Blocks readBlocks(ObjectRef ref) throws IOException {
+        int storedBytes = (int) ref.storedBytes();
+        byte[] stored = store.get(ref.key(), 0, storedBytes)
+                .orElseThrow(() -> new DamagedObjectException(ref.key(), DamagedObjectException.MISSING));
+        return Envelope.unwrapBlocks(ref.key(), Arrays.copyOf(stored, storedBytes), keys);
+    }
+
+    /** Replaces a damaged object. Returns false, and changes nothing, unless the content is exactly the original. */
+    boolean replace(ObjectRef ref, List<ByteBuffer> content) throws IOException {
+        if (!Sha256.of(content).equals(ref.hash())) {
+            return false;
+        }
+        store.delete(ref.key());
+        store.create(ref.key(), Envelope.wrap(ref.key(), content, ref.hash(), keys.newest()));
+        read(ref);
+        return true;
     }
 
     /** Returns whether a key exists. Needs no encryption key. */

@@ -200,6 +200,8 @@ public final class TopicBrowser implements AutoCloseable {
         }
         List<ReceivedMessage> messages = consumer.poll(timeout);
         if (messages.isEmpty()) {
+            // The last offsets of a queue can lack their messages, if these were lost in a damaged backup.
+            unfinished.entrySet().removeIf(end -> consumer.position(end.getKey()) >= end.getValue());
             return Optional.empty();
         }
         QueueRef queue = messages.get(0).queue();

@@ -16,6 +16,7 @@ import java.util.Optional;
  * @param interval the longest time for which committed entries wait before their upload starts
  * @param checkpointInterval the time between checkpoints of the state
  * @param bytesPerSecond the maximum upload rate; 0 for unlimited
+ * @param scrubBytesPerSecond the maximum rate at which the leader downloads the backup to check it; 0 for never
  */
 public record BackupConfig(
         Optional<String> url,
@@ -23,7 +24,19 @@ public record BackupConfig(
         Duration interval,
         Duration checkpointInterval,
         long bytesPerSecond,
-        S3 s3) {
+        S3 s3,
+        long scrubBytesPerSecond) {
+
+    /** Creates settings with the default scrub rate. */
+    public BackupConfig(
+            Optional<String> url,
+            Optional<Path> keyFile,
+            Duration interval,
+            Duration checkpointInterval,
+            long bytesPerSecond,
+            S3 s3) {
+        this(url, keyFile, interval, checkpointInterval, bytesPerSecond, s3, 1 << 20);
+    }
 
     public static final BackupConfig DEFAULT = new BackupConfig(
             Optional.empty(), Optional.empty(), Duration.ofSeconds(5), Duration.ofHours(1), 0, S3.DEFAULT);

@@ -48,6 +48,7 @@ final class BackupMaintenance {
     private final TaskSlot expiry;
     private final TaskSlot verification;
     private final TaskSlot startCheck;
+    private final BackupScrubber scrubber;
 
     private long startCheckedNanos;
     private boolean expiryRequested;
@@ -67,6 +68,7 @@ final class BackupMaintenance {
         this.expiry = new TaskSlot(context);
         this.verification = new TaskSlot(context);
         this.startCheck = new TaskSlot(context);
+        this.scrubber = new BackupScrubber(context, writer);
         this.startCheckedNanos = context.nanos();
     }
 
@@ -92,6 +94,14 @@ final class BackupMaintenance {
         } else if (isVerificationDue(progress)) {
             verifyStartedNanos = Optional.of(context.nanos());
             verification.run("verify the backup", () -> verify(progress.damage()), damage -> report(damage, verified));
+        } else if (!verification.isRunning()) {
+            // The two never overlap, because a verification would clear damage that was found after its start. Known
+            // damage is kept: a pass finds the newest object first, which is the last to expire.
+            scrubber.advance(damage -> {
+                if (progress.damage().isEmpty()) {
+                    verified.accept(shorten(damage));
+                }
+            });
         }
     }
 
@@ -128,6 +138,10 @@ final class BackupMaintenance {
         }
     }
 
+    private static String shorten(String damage) {
+        return damage.substring(0, Math.min(damage.length(), DAMAGE_CHARS_MAX));
+    }
+
     private static void report(String damage, Consumer<String> verified) {
         if (!damage.isEmpty()) {
             log.error("the backup is damaged; run 'argosy backup verify' for details: {}", damage);
@@ -139,6 +153,7 @@ final class BackupMaintenance {
         long lastMillis = Math.max(progress.verifiedMillis(), context.state().sinceMillis());
         Duration interval = progress.damage().isEmpty() ? VERIFY_INTERVAL : VERIFY_AGAIN_INTERVAL;
         return !verification.isRunning()
+                && !scrubber.isRunning()
                 && context.millis() - lastMillis >= interval.toMillis()
                 && (verification.problem().isEmpty()
                         || context.hasPassed(verifyStartedNanos.orElseThrow(), VERIFY_RETRY));
@@ -147,8 +162,8 @@ final class BackupMaintenance {
     /**
      * Verifies the backup, and returns the first problem or an empty string. Runs on the I/O executor.
      *
-     * @param knownDamage the previous result. If it names a checkpoint piece, that piece is downloaded again, so that
-     *     the damage stays reported while older checkpoints need the piece.
+     * @param knownDamage the previous result. If it names a chunk or a checkpoint piece, that is downloaded again, so that
+     *     the damage stays reported until the object is repaired or expires.
      */
     private String verify(String knownDamage) throws IOException {
         VerificationProgress untilClosed = (timeline, done, total) -> {
@@ -157,14 +172,14 @@ final class BackupMaintenance {
             }
         };
         List<VerificationReport.Problem> problems = archive.verifyForWriter(
-                        writer.head().timeline(), knownDamage::contains, untilClosed)
+                        writer.head().timeline(),
+                        key -> knownDamage.contains(key) || scrubber.suspects(key),
+                        untilClosed)
                 .problems();
         if (problems.isEmpty()) {
             return "";
         }
-        String first = problems.get(0).toString();
-        return first.substring(0, Math.min(first.length(), DAMAGE_CHARS_MAX))
-                + (problems.size() > 1 ? ", and other objects are damaged too" : "");
+        return shorten(problems.get(0).toString()) + (problems.size() > 1 ? ", and other objects are damaged too" : "");
     }
 
     /**
@@ -200,6 +215,6 @@ final class BackupMaintenance {
     }
 
     Optional<String> problem() {
-        return expiry.problem().or(verification::problem);
+        return expiry.problem().or(verification::problem).or(scrubber::problem);
     }
 }

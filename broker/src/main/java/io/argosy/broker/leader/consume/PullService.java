@@ -264,7 +264,9 @@ final class PullService implements PullByOffsetApi {
 
         private void found(ScanResult sight) {
             List<StoredMessage> messages = ResourceNames.isToolGroup(group)
-                    ? sight.matches()
+                    ? sight.matches().stream()
+                            .filter(message -> !message.isLost())
+                            .toList()
                     : sight.matches().stream()
                             .filter(message -> message.isFor(group) && !isRetryOfOthers(message))
                             .toList();

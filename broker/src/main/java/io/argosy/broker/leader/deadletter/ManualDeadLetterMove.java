@@ -125,6 +125,10 @@ public final class ManualDeadLetterMove {
                             + (leases.queueMessages().maxOffset(queue.topicId(), queue.queueId()) - 1));
             return;
         }
+        if (messages.get(0).isLost()) {
+            fail(MoveStatus.NOT_FOUND, "the message was lost in a damaged backup");
+            return;
+        }
         try {
             message = EditableMessage.parse(messages.get(0).bytes());
         } catch (IOException e) {

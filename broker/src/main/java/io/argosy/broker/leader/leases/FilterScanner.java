@@ -197,7 +197,7 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
                     }
                     readBytes += message.bytes().remaining();
                     end = message.offset() + 1;
-                    if (scan.scan(message.bytes()) && filter.matches(scan)) {
+                    if (!message.isLost() && scan.scan(message.bytes()) && filter.matches(scan)) {
                         wanted.add(message);
                         wantedBytes += message.bytes().remaining();
                     }

@@ -2,6 +2,7 @@ package io.argosy.broker.leader.retention;
 
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.command.MarkLost;
 import io.argosy.broker.state.command.MessagePayload;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.message.CompactBatchExpander;
@@ -23,6 +24,10 @@ final class MessageRangeExtractor {
     /** Returns a command with the range's messages. It does not share its bytes with the entry. */
     static MessagePayload extract(ByteBuffer entryPayload, ConsecutiveMessageRange range, String topic) {
         MessagePayload whole = MessagePayload.of(entryPayload, range.firstOrdinal());
+        // The saved offsets of a queue are consecutive, so lost messages are saved as their placeholder.
+        if (MarkLost.matches(entryPayload)) {
+            return whole.copy();
+        }
         // A redriven message stays in its command, which names the only consumer group that may receive it.
         if (ConditionalEnqueue.targetGroupOf(whole.bytes()).isPresent()) {
             return whole.copy();

@@ -119,6 +119,7 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
                 new ArrayList<>(reader.read(topicId, queueId, List.of(run), SearchPageBuilder.BYTES_MAX)
                         .exceptionally(TopicMessagePager::nothingIfMissing)
                         .join());
+        messages.removeIf(StoredMessage::isLost);
         if (!newestFirst || messages.isEmpty()) {
             return messages;
         }

@@ -4,6 +4,7 @@ import com.google.protobuf.CodedOutputStream;
 import io.argosy.broker.api.BatchLocatorApi.Bounds;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.command.MarkLost;
 import io.argosy.broker.state.command.MessagePayload;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
@@ -119,10 +120,11 @@ final class OutboundFetchResponse {
             if (!fits(stored.payloadBytes(), bytesMax)) {
                 return false;
             }
-            boolean skipped = !group.isEmpty()
-                    && !ConditionalEnqueue.targetGroupOf(stored.payload())
-                            .orElse(group)
-                            .equals(group);
+            boolean skipped = MarkLost.matches(stored.payload())
+                    || (!group.isEmpty()
+                            && !ConditionalEnqueue.targetGroupOf(stored.payload())
+                                    .orElse(group)
+                                    .equals(group));
             LogEntry entry = skipped ? withPayload(stored, ByteBuffer.allocate(0)) : readable(run, stored, first);
             // The client normally skips the messages that precede its offset in a batch. If the broker has rebuilt the
             // batch, the first message is already the one to deliver, so there is nothing to skip.

@@ -105,7 +105,9 @@ public interface Command {
         /** Copies unread messages into the state store, so that their log entries can be deleted. */
         SAVE(32),
         /** Deletes messages that {@link #SAVE} has copied. */
-        RELEASE_SAVED(33);
+        RELEASE_SAVED(33),
+        /** Records that a salvage could not read log entries from a damaged backup. */
+        LOST(36);
 
         private final byte code;
 

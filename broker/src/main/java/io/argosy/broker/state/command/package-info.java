@@ -247,6 +247,13 @@
  * releases             14 32 * count  each: topicId (4), queueId (4), from offset (8), to offset (8), bytes (8)
  * </pre>
  *
+ * LOST ({@link io.argosy.broker.state.command.MarkLost}), from feature level 17 on:
+ *
+ * <pre>
+ * firstIndex           10          8
+ * lastIndex            18          8
+ * </pre>
+ *
  * PUBLISH_COMPACT is laid out in {@code io.argosy.wire.batch}; CONSUME, DELETE_GROUP and FORGET_TOPIC are laid out in
  * {@code io.argosy.broker.state.group}.
  */

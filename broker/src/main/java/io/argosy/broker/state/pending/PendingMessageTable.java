@@ -6,6 +6,7 @@ import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CopyPendingToStore;
 import io.argosy.broker.state.command.ExpirePendingOutcomes;
+import io.argosy.broker.state.command.MarkLost;
 import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
@@ -400,7 +401,7 @@ public final class PendingMessageTable implements CommandApplier {
 
     @Override
     public Set<Command.Kind> kinds() {
-        return Set.of(Command.Kind.WITHDRAW, Command.Kind.FORGET, Command.Kind.KEEP);
+        return Set.of(Command.Kind.WITHDRAW, Command.Kind.FORGET, Command.Kind.KEEP, Command.Kind.LOST);
     }
 
     @Override
@@ -410,7 +411,9 @@ public final class PendingMessageTable implements CommandApplier {
         if (kind == Command.Kind.WITHDRAW) {
             return withdraw(CancelPendingMessage.decode(payload), entryTimeMillis);
         }
-        if (kind == Command.Kind.KEEP) {
+        if (kind == Command.Kind.LOST) {
+            cancelLost(MarkLost.decode(payload), entry.index());
+        } else if (kind == Command.Kind.KEEP) {
             CopyPendingToStore command = CopyPendingToStore.decode(payload);
             command.messages().forEach(this::copyToStore);
             command.batches().forEach(this::copyToStore);
@@ -420,6 +423,21 @@ public final class PendingMessageTable implements CommandApplier {
                     .forEach(ticket -> current(ticket).ifPresent(message -> deleteIfExpired(message, entryTimeMillis)));
         }
         return NO_RESULT;
+    }
+
+    private void cancelLost(MarkLost lost, long entryIndex) {
+        if (lost.lastIndex() >= entryIndex) {
+            throw new IllegalStateException("the entry was lost in a damaged backup, so this replica needs a snapshot:"
+                    + " start it with an empty data directory");
+        }
+        for (long index = lost.firstIndex(); index <= lost.lastIndex() && totals.messages > 0; index++) {
+            int count = entries.current(index).map(PendingEntryRow::count).orElse(0);
+            for (int ordinal = 0; ordinal < count; ordinal++) {
+                current(PendingMessage.ticket(index, ordinal))
+                        .filter(PendingMessage::isInLog)
+                        .ifPresent(message -> end(message, message.ended(State.WITHDRAWN, message.dueMillis())));
+            }
+        }
     }
 
     private void copyToStore(CopyPendingToStore.Batch kept) {

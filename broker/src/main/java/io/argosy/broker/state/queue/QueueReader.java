@@ -3,6 +3,7 @@ package io.argosy.broker.state.queue;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.command.MarkLost;
 import io.argosy.broker.state.command.MessagePayload;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.message.CompactBatchExpander;
@@ -115,6 +116,9 @@ public final class QueueReader {
                         .or(() -> log.cached(run.logIndex()))
                         .or(() -> read.get(run.logIndex()))
                         .map(entry -> MessagePayload.of(entry.payload(), run.firstOrdinal()))
+                        .map(found -> MarkLost.matches(found.bytes())
+                                ? savedPayload(run).orElse(found)
+                                : found)
                         .or(() -> savedPayload(run));
                 if (payload.isEmpty()) {
                     return fetch(run);
@@ -181,7 +185,16 @@ public final class QueueReader {
 
         private void take(ConsecutiveMessageRange run, MessagePayload source) {
             ByteBuffer payload = ConditionalEnqueue.publishPayload(source.bytes());
-            if (Command.kindOf(payload) == Command.Kind.PUBLISH_COMPACT) {
+            if (MarkLost.matches(payload)) {
+                for (int i = 0; i < run.count(); i++) {
+                    messages.add(new StoredMessage(
+                            run.baseOffset() + i,
+                            ByteBuffer.allocate(0),
+                            run.timestampMillis(),
+                            run.logIndex(),
+                            run.firstOrdinal() + i));
+                }
+            } else if (Command.kindOf(payload) == Command.Kind.PUBLISH_COMPACT) {
                 expand(run, CompactBatch.of(payload), source.firstOrdinal());
             } else {
                 Optional<String> targetGroup = ConditionalEnqueue.targetGroupOf(source.bytes());

@@ -20,8 +20,13 @@ public record StoredMessage(
         this(offset, bytes, timestampMillis, logIndex, ordinal, Optional.empty());
     }
 
+    /** Returns whether the message was lost in a damaged backup. It then has no bytes, and every reader skips it. */
+    public boolean isLost() {
+        return bytes.capacity() == 0;
+    }
+
     /** Returns whether the message may be delivered to the consumer group. */
     public boolean isFor(String group) {
-        return targetGroup.isEmpty() || targetGroup.get().equals(group);
+        return !isLost() && (targetGroup.isEmpty() || targetGroup.get().equals(group));
     }
 }

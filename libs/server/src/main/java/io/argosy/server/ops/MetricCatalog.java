@@ -247,7 +247,7 @@ public final class MetricCatalog {
             gauge("argosy_backup_recent_gaps", "Gaps in the backup that are open or ended less than a day ago"),
             gauge(
                     "argosy_backup_broken",
-                    "1 if the backup has diverged, failed its daily verification, or has no recent checkpoint"),
+                    "1 if the backup has diverged, has a damaged object, or has no recent checkpoint"),
             gauge(
                     "argosy_standby_lag_seconds",
                     "Age of the last log entry that a standby replica has replayed, up to a minute if the original"

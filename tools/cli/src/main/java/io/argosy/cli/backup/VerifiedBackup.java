@@ -54,6 +54,10 @@ record VerifiedBackup(
         for (VerifiedBackup backup : backups) {
             backup.findings().forEach(line -> text.append("%s: %s%n".formatted(backup.brokerGroup(), line)));
         }
+        if (backups.stream().anyMatch(backup -> !backup.report.isIntact())) {
+            text.append("A restore with restore.salvage continues past damaged objects, and lists what is lost.")
+                    .append(System.lineSeparator());
+        }
         return text.toString();
     }
 

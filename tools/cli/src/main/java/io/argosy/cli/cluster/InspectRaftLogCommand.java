@@ -18,6 +18,7 @@ import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.ExpirePendingOutcomes;
 import io.argosy.broker.state.command.ExtendTopicToBrokerGroup;
+import io.argosy.broker.state.command.MarkLost;
 import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
@@ -317,6 +318,10 @@ public final class InspectRaftLogCommand extends ParentCommand {
                             .put("queues", release.releases().size());
                     yield TextFormatting.count(release.count(), "saved message") + " of "
                             + TextFormatting.count(release.releases().size(), "queue") + " deleted";
+                }
+                case LOST -> {
+                    MarkLost lost = MarkLost.decode(payload);
+                    yield "entries " + lost.firstIndex() + " to " + lost.lastIndex() + " were lost in a damaged backup";
                 }
                 case CONFIGURE_GROUP -> {
                     ConfigureConsumerGroup change = ConfigureConsumerGroup.decode(payload);

@@ -56,6 +56,7 @@ final class Site implements AutoCloseable {
     private final Map<Id, Broker> brokers = new LinkedHashMap<>();
     private final Map<Id, RestoringBroker<Broker>> restoring = new LinkedHashMap<>();
     private final List<Throwable> failures = new CopyOnWriteArrayList<>();
+    private boolean salvages;
 
     /** Starts the name server. Sites with the same root directory share the cluster secret and the backup. */
     Site(Path root, String name, int groups) throws Exception {
@@ -100,6 +101,12 @@ final class Site implements AutoCloseable {
         return this;
     }
 
+    /** Sets restore.salvage on the replicas that start from now on. */
+    Site salvaging() {
+        salvages = true;
+        return this;
+    }
+
     BrokerConfig config(Id id) {
         return Optional.ofNullable(configs.get(id)).orElseThrow();
     }
@@ -132,7 +139,7 @@ final class Site implements AutoCloseable {
 
     /** Starts a replica with the restore keys; without a time, as a standby. */
     void restore(Id id, Optional<Instant> to) {
-        var restore = new RestoreConfig(config(id).backup().url().orElseThrow(), to, Optional.empty());
+        var restore = new RestoreConfig(config(id).backup().url().orElseThrow(), to, Optional.empty(), salvages);
         restoring.put(id, RestoringBroker.start(config(id), restore, (code, cause) -> failures.add(cause)));
     }
 

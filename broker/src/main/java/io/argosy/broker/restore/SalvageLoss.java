@@ -1,0 +1,123 @@
+package io.argosy.broker.restore;
+
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.saved.SavedQueue;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.LostEntries;
+import io.argosy.proto.v1.SyncStandbyResponse;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The log entries that a salvage has lost, and the retained messages in them.
+ *
+ * @param queues a description of the lost messages of each affected queue
+ */
+record SalvageLoss(List<LostEntries> entries, List<String> queues) {
+
+    static final SalvageLoss NONE = new SalvageLoss(List.of(), List.of());
+
+    private static final Logger log = LoggerFactory.getLogger(SalvageLoss.class);
+
+    /** Bounds the size of a promotion's report. */
+    private static final int REPORTED_CHARS_MAX = 64 << 10;
+
+    private record QueueKey(int topicId, int queueId) {}
+
+    /** Looks up the messages of the lost entries in the state, and logs them. */
+    static SalvageLoss of(List<LostEntries> entries, ReplicatedState state) {
+        if (entries.isEmpty()) {
+            return NONE;
+        }
+        Map<QueueKey, Long> pending = new HashMap<>();
+        for (LostEntries range : entries) {
+            state.pending().scanInLog(range.getFirstIndex(), range.getLastIndex() + 1, message -> {
+                pending.merge(new QueueKey(message.topicId(), message.queueId()), 1L, Long::sum);
+                return true;
+            });
+        }
+        List<String> queues = new ArrayList<>();
+        for (TopicView topic : Stream.concat(
+                        state.topics().all().stream(), state.topics().deleted())
+                .toList()) {
+            for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
+                List<String> parts = offsets(entries, state.queues(), topic.topicId(), queueId);
+                Long waiting = pending.get(new QueueKey(topic.topicId(), queueId));
+                if (waiting != null) {
+                    parts.add(waiting + " delayed or uncommitted");
+                }
+                if (!parts.isEmpty()) {
+                    queues.add("topic " + topic.name() + " queue " + queueId + ": " + String.join(", ", parts));
+                }
+            }
+        }
+        queues.forEach(queue -> log.warn("the salvage loses messages of {}", queue));
+        return new SalvageLoss(entries, queues);
+    }
+
+    private static List<String> offsets(List<LostEntries> entries, QueueIndex index, int topicId, int queueId) {
+        // Saved messages have a copy in the state.
+        Optional<SavedQueue> saved = index.saved().find(topicId, queueId);
+        long savedFrom = saved.map(SavedQueue::firstOffset).orElse(0L);
+        long savedEnd = saved.map(SavedQueue::endOffset).orElse(0L);
+        List<String> parts = new ArrayList<>();
+        for (LostEntries range : entries) {
+            long from = index.offsetFrom(topicId, queueId, range.getFirstIndex());
+            long end = index.offsetFrom(topicId, queueId, range.getLastIndex() + 1);
+            addOffsets(parts, from, Math.min(end, savedFrom));
+            addOffsets(parts, Math.max(from, savedEnd), end);
+        }
+        return parts;
+    }
+
+    private static void addOffsets(List<String> parts, long from, long end) {
+        if (from < end) {
+            parts.add(end - from == 1 ? "offset " + from : "offsets " + from + " to " + (end - 1));
+        }
+    }
+
+    /** Returns the text for the operator, given the ID of the replica that has logged the list. */
+    String describe(int replica) {
+        String all = String.join("; ", queues);
+        return "damaged objects held these messages: "
+                + (all.length() <= REPORTED_CHARS_MAX
+                        ? all
+                        : all.substring(0, all.lastIndexOf(' ', REPORTED_CHARS_MAX)) + " ... (the log of replica "
+                                + replica + " lists all " + queues.size() + " queues)");
+    }
+
+    /** Returns why another replica prevents the promotion of this one, whose last entry is {@code endIndex}. */
+    Optional<String> conflictWith(SyncStandbyResponse other, int self, long endIndex) {
+        String replica = "replica " + other.getReplicaId();
+        if (!entries.isEmpty() && !other.getInfo().getChecksPromotion()) {
+            return Optional.of(replica + " runs an older version, which cannot read a salvaged log: upgrade it");
+        }
+        // The promotion discards the data of a replica with other losses, so that data must hold nothing that this
+        // replica lacks.
+        List<LostEntries> others = other.getRecord().getLostList();
+        long lacksFrom = entries.stream()
+                .filter(range -> !others.contains(range))
+                .mapToLong(LostEntries::getFirstIndex)
+                .findFirst()
+                .orElse(endIndex + 1);
+        return others.equals(entries) || other.getInfo().getReplayedIndex() < lacksFrom
+                ? Optional.empty()
+                : Optional.of(
+                        "the replicas have lost different entries: " + count(entries) + " at replica " + self + ", and "
+                                + count(others) + " at " + replica
+                                + ". Stop the replica that has lost more until the promotion is done, or empty its data directory");
+    }
+
+    private static long count(List<LostEntries> ranges) {
+        return ranges.stream()
+                .mapToLong(range -> range.getLastIndex() - range.getFirstIndex() + 1)
+                .sum();
+    }
+}

@@ -1,0 +1,315 @@
+package io.argosy.broker.restore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.archive.Archive;
+import io.argosy.archive.ArchiveKeys;
+import io.argosy.archive.ArchivedEntry;
+import io.argosy.archive.CheckpointUpload;
+import io.argosy.archive.ChunkBuilder;
+import io.argosy.archive.InMemoryStore;
+import io.argosy.archive.JournalWriter;
+import io.argosy.archive.LogPosition;
+import io.argosy.archive.ObjectStore;
+import io.argosy.archive.TimelineOwner;
+import io.argosy.broker.restore.BackupReplayer.Replayed;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.MarkLost;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.RecordAuditEvent;
+import io.argosy.broker.state.store.RocksStateStore;
+import io.argosy.proto.v1.InspectStandbyRequest;
+import io.argosy.proto.v1.Promotion;
+import io.argosy.proto.v1.RestoreInfo;
+import io.argosy.proto.v1.SyncStandbyResponse;
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.storage.DiskReplicaStore;
+import io.argosy.raft.storage.FileSystemDisk;
+import io.argosy.raft.storage.RaftLog;
+import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.testing.LongRun;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Salvages a backup of 16 entries in chunks of 4, with checkpoints at the entries 6 and 12. Entry 2 creates a topic, and
+ * each later entry appends a message to its only queue.
+ */
+final class SalvageTest {
+
+    private static final long MILLIS = 1_700_000_000_000L;
+    private static final long STATE_BYTES = 32 << 20;
+    private static final long SEED = Long.getLong("argosy.firstSeed", 1);
+    private static final Pattern CHUNK = Pattern.compile("/log/(\\d+)-");
+
+    @TempDir
+    private Path directory;
+
+    private final InMemoryStore store = new InMemoryStore();
+    private final Archive archive = new Archive(store, ArchiveKeys.NONE, "g1");
+    private final List<LogEntry> original = new ArrayList<>();
+    private final FileSystemDisk disk = new FileSystemDisk();
+    private int topicId;
+
+    @BeforeEach
+    void writeBackup() throws IOException {
+        JournalWriter writer = archive.begin(
+                new UUID(1, 1), new TimelineOwner(new UUID(2, 1), 0), new LogPosition(0, 0, MILLIS, 0), MILLIS);
+        try (RocksStateStore rocks = RocksStateStore.open(directory.resolve("primary"), STATE_BYTES)) {
+            ReplicatedState state = ReplicatedState.of(rocks);
+            ChunkBuilder chunk = new ChunkBuilder(writer.head().last());
+            for (int index = 1; index <= 16; index++) {
+                LogEntry entry = LogEntry.of(
+                        index, 1 + index / 7, EntryType.COMMAND, command(index).encode());
+                original.add(entry);
+                state.machine().apply(List.of(entry));
+                state.topics().topic("orders").ifPresent(topic -> topicId = topic.topicId());
+                chunk.add(new ArchivedEntry(
+                        index, entry.term(), entry.type().code(), MILLIS + index, entry.payloadCrc(), entry.payload()));
+                if (index % 6 == 0) {
+                    rocks.snapshot(directory.resolve("snapshot" + index));
+                }
+                if (index % 4 == 0) {
+                    writer.commitChunks(List.of(writer.upload(chunk, 1)), MILLIS);
+                    chunk = new ChunkBuilder(chunk.last());
+                }
+                if (index == 8 || index == 12) {
+                    checkpoint(writer, index / 6 * 6);
+                }
+            }
+        }
+    }
+
+    private Command command(int index) {
+        return switch (index) {
+            case 1 -> new RecordAuditEvent(MILLIS, RecordAuditEvent.NEW, ByteBuffer.allocate(0));
+            case 2 -> new CreateTopic(MILLIS, "orders", 1, Duration.ofDays(1));
+            default ->
+                new PublishBatch.Builder(topicId, 0, MILLIS + index, PublishBatch.ClientHash.NONE, 1, 2)
+                        .add(ByteBuffer.wrap(new byte[] {0x22, 0}), 0, 2, index)
+                        .build();
+        };
+    }
+
+    private void checkpoint(JournalWriter writer, int index) throws IOException {
+        CheckpointUpload upload = writer.beginCheckpoint(index, 1, directory.resolve("snapshot" + index), 1, true);
+        while (upload.uploadNext()) {
+            assertThat(upload.doneBytes()).isLessThanOrEqualTo(upload.totalBytes());
+        }
+        writer.commitCheckpoint(upload, MILLIS);
+    }
+
+    private RaftConfig raft(String replica) {
+        InetSocketAddress unused = InetSocketAddress.createUnresolved("localhost", 1);
+        return new RaftConfig(
+                "g1",
+                new ReplicaId(1),
+                Map.of(new ReplicaId(1), unused),
+                unused,
+                directory.resolve(replica),
+                RaftConfig.ElectionTiming.DEFAULT,
+                RaftConfig.ReplicationLimits.DEFAULT,
+                new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 0));
+    }
+
+    private static final class NoPeers implements RestorePeers {
+        @Override
+        public void awaitConnections() {}
+
+        @Override
+        public List<RestorePeers.Peer> ask(boolean pause) {
+            return List.of();
+        }
+
+        @Override
+        public List<RestorePeers.Inspection> inspect(List<Integer> ids, InspectStandbyRequest request) {
+            return List.of();
+        }
+    }
+
+    private BackupReplayer start(String replica, boolean salvage, Optional<Instant> to) throws IOException {
+        RaftConfig raft = raft(replica);
+        RestoreFile file = RestoreFile.open(disk, raft.dataFolder());
+        new RestoreAgreement(raft, file, UUID::randomUUID).update(List.of());
+        return new BackupReplayer(
+                new RestoringReplica.Dependencies(
+                        new RestoreConfig("file:/backup", to, Optional.empty(), salvage),
+                        () -> archive,
+                        Optional.empty(),
+                        Duration.ofSeconds(5),
+                        raft,
+                        disk,
+                        new DiskReplayStorage(disk, raft, STATE_BYTES),
+                        (logBytes, spareBytes) -> 1 << 30,
+                        ClusterSecret.of("a secret for this test".getBytes(StandardCharsets.UTF_8)),
+                        new TreeMap<>(),
+                        new NoPeers(),
+                        Runnable::run,
+                        () -> {},
+                        () -> Instant.ofEpochMilli(MILLIS),
+                        () -> 0,
+                        new SplittableRandom(1)),
+                file);
+    }
+
+    private Replayed replay(String replica, boolean salvage) throws IOException {
+        return replay(replica, salvage, Optional.empty());
+    }
+
+    private Replayed replay(String replica, boolean salvage, Optional<Instant> to) throws IOException {
+        try (BackupReplayer replayer = start(replica, salvage, to)) {
+            for (int steps = 0; replayer.step().isZero(); steps++) {
+                assertThat(steps).isLessThan(20);
+            }
+            return replayer.catchUp();
+        }
+    }
+
+    private List<LogEntry> log(String replica) throws IOException {
+        RaftConfig raft = raft(replica);
+        try (DiskReplicaStore stored =
+                DiskReplicaStore.open(disk, raft.dataFolder(), raft.storage(), UUID::randomUUID)) {
+            RaftLog log = stored.log();
+            return log.read(log.firstIndex(), 1 << 20);
+        }
+    }
+
+    private List<String> keys(String part) {
+        return store.keys().stream().filter(key -> key.contains(part)).toList();
+    }
+
+    private byte[] remove(String key) throws IOException {
+        byte[] bytes = store.get(key, 0, ObjectStore.OBJECT_BYTES_MAX).orElseThrow();
+        store.delete(key);
+        return bytes;
+    }
+
+    @Test
+    void damageInAChunkCostsOnlyItsListedMessages() throws IOException {
+        damageInTurn(keys("/log/"), new Random(SEED));
+    }
+
+    @Test
+    @LongRun
+    void damageInAnyObjectCostsOnlyItsListedMessages() throws IOException {
+        Random random = new Random(SEED);
+        for (int round = 0; round < 3; round++) {
+            damageInTurn(store.keys(), random);
+        }
+    }
+
+    private void damageInTurn(List<String> keys, Random random) throws IOException {
+        for (String key : keys) {
+            byte[] intact = remove(key);
+            int kind = random.nextInt(3);
+            int position = random.nextInt(intact.length);
+            byte[] altered = intact.clone();
+            altered[position] ^= 1;
+            if (kind > 0) {
+                store.overwrite(key, kind == 1 ? altered : Arrays.copyOf(intact, position));
+            }
+            Matcher chunk = CHUNK.matcher(key);
+            int first = chunk.find() ? Integer.parseInt(chunk.group(1)) : 17;
+            String replica = "replica" + random.nextLong();
+
+            Replayed replayed = replay(replica, true);
+
+            String context = "seed " + SEED + ", " + key + ": " + replayed;
+            int end = first == 13 ? 12 : 16;
+            assertThat(replayed.progress().position().map(LogPosition::index))
+                    .as(context)
+                    .contains((long) end);
+            assertThat(replayed.lost().queues())
+                    .as(context)
+                    .isEqualTo(
+                            first > 12
+                                    ? List.of()
+                                    : List.of("topic orders queue 0: offsets " + Math.max(0, first - 3) + " to "
+                                            + first));
+            List<LogEntry> log = log(replica);
+            assertThat(log)
+                    .as(context)
+                    .hasSize(first > 12 ? end : end - 2)
+                    .filteredOn(entry -> entry.index() > 1)
+                    .allMatch(entry -> (entry.index() >= first && entry.index() < first + 4)
+                            ? MarkLost.matches(entry.payload())
+                            : entry.payload()
+                                    .equals(original.get((int) entry.index() - 1)
+                                            .payload()));
+            store.overwrite(key, intact);
+        }
+    }
+
+    @Test
+    void ordinaryRestoreNamesTheSalvageAndUndoesItAfterARepair() throws IOException {
+        String chunk = keys("/log/").get(1);
+        byte[] intact = remove(chunk);
+        assertThat(replay("a", false).progress().problem()).contains(chunk, "restore.salvage");
+        SalvageLoss lost = replay("a", true).lost();
+        assertThat(lost.queues()).hasSize(1);
+        assertThat(replay("a", true).lost()).as("after a restart").isEqualTo(lost);
+
+        store.overwrite(chunk, intact);
+
+        assertThat(replay("a", false).lost()).isEqualTo(SalvageLoss.NONE);
+        assertThat(log("a")).hasSize(16);
+    }
+
+    @Test
+    void replicaWhoseStateLacksALostEntryEndsWithTheSameLogAsANewOne() throws IOException {
+        replay("behind", false, Optional.of(Instant.ofEpochMilli(MILLIS + 7)));
+        remove(keys("/log/").get(2));
+
+        assertThat(replay("behind", true).lost()).isEqualTo(replay("new", true).lost());
+        assertThat(log("behind")).hasSize(14).zipSatisfy(log("new"), (one, other) -> {
+            assertThat(one.term()).isEqualTo(other.term());
+            assertThat(one.payload()).isEqualTo(other.payload());
+        });
+    }
+
+    @Test
+    void replicaWithMoreDataBlocksThePromotionAndOneWithLessIsDiscarded() throws IOException {
+        Replayed intact = replay("intact", true);
+        remove(keys("/log/").get(1));
+        SalvageLoss lost = replay("damaged", true).lost();
+        var peer = SyncStandbyResponse.newBuilder()
+                .setInfo(RestoreInfo.newBuilder().setReplayedIndex(16).setChecksPromotion(true));
+
+        assertThat(lost.conflictWith(peer.build(), 1, 16)).isPresent();
+        peer.getRecordBuilder().addAllLost(lost.entries());
+        assertThat(intact.lost().conflictWith(peer.build(), 1, 16)).isEmpty();
+        try (BackupReplayer damaged = start("damaged", true, Optional.empty())) {
+            assertThat(damaged.stepTo(Promotion.newBuilder()
+                            .setTimeline(intact.timeline())
+                            .setEndIndex(16)
+                            .setTerm(9)
+                            .build()))
+                    .isTrue();
+        }
+        assertThat(log("damaged")).extracting(LogEntry::type).containsExactly(EntryType.CONFIG);
+    }
+}

@@ -1,0 +1,209 @@
+package io.argosy.archive;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * Downloads and checks the objects of a timeline, one per step, and replaces the damaged ones whose content the writer
+ * still has. A pass runs from the newest journal record to the oldest, because the newest entries are the ones that can
+ * be repaired. A step that throws may be repeated. Not thread-safe.
+ */
+public final class ArchiveScrubber {
+
+    /** The time between the starts of two passes, unless a pass takes longer. */
+    private static final long PASS_MILLIS = Duration.ofDays(1).toMillis();
+
+    private static final int REPAIR_ATTEMPTS = 3;
+
+    /** The writer's own copy of the backed-up data. */
+    public interface Originals {
+
+        /** Returns the entries of the chunk; empty if the writer no longer has all of them. */
+        Optional<ChunkBuilder> entries(ChunkRef chunk);
+
+        /** Returns the current user table. */
+        Optional<ByteBuffer> users();
+    }
+
+    /**
+     * The outcome of one step.
+     *
+     * @param bytes the approximate number of transferred bytes
+     * @param repaired whether the damaged object is intact again
+     */
+    public record Step(long bytes, Optional<DamagedObjectException> damage, boolean repaired) {}
+
+    /** An object to check, the test whether it has not expired, and the source of its content. */
+    private record Target(
+            ObjectRef object, Predicate<JournalHead> isLive, Supplier<Optional<List<ByteBuffer>>> original) {}
+
+    private final Timeline timeline;
+    private final Journal journal;
+    private final Originals originals;
+    private ScrubPosition position;
+
+    /** The objects of the current record; empty until that record has been read. */
+    private Optional<List<Target>> targets = Optional.empty();
+
+    /** Continues at the position that this or an earlier writer has saved. Reads from the store. */
+    public ArchiveScrubber(JournalWriter writer, Originals originals) throws IOException {
+        this.timeline = writer.timeline();
+        this.journal = timeline.journal();
+        this.originals = originals;
+        this.position = ScrubPosition.load(journal).orElse(new ScrubPosition(0, timeline.id(), 0, 0));
+    }
+
+    /** Returns whether a pass is unfinished, or the next one is due. Does not block. */
+    public boolean isDue(long nowMillis) {
+        return position.record() > 0 || Math.abs(nowMillis - position.startedMillis()) >= PASS_MILLIS;
+    }
+
+    /** Stores the position for the next writer. */
+    public void savePosition() throws IOException {
+        requireJournal();
+        position.save(journal);
+    }
+
+    /** Checks the next object. If no pass is running, begins one with the user table. */
+    public Step step(long nowMillis) throws IOException {
+        JournalHead head = timeline.head();
+        Step step = new Step(0, Optional.empty(), false);
+        if (position.record() == 0) {
+            Optional<Catalog.UserTable> users = head.catalog().users();
+            if (users.isPresent()) {
+                step = check(new Target(
+                        users.get().object(),
+                        now -> now.catalog().users().equals(users),
+                        () -> originals.users().map(List::of)));
+            }
+            position = new ScrubPosition(nowMillis, head.timeline(), head.number(), 0);
+            return step;
+        }
+        Optional<JournalSection> section = sectionIn(head);
+        if (targets.isEmpty()) {
+            try {
+                targets = Optional.of(section.isEmpty() ? List.of() : targetsOf(head, section.get()));
+            } catch (DamagedObjectException e) {
+                requireJournal();
+                step = new Step(0, sectionIn(storedHead()).map(live -> e), false);
+                targets = Optional.of(List.of());
+            }
+        } else {
+            step = check(targets.get().get(position.checkedObjects()));
+            position = position.nextObject();
+        }
+        if (position.checkedObjects() >= targets.orElseThrow().size()) {
+            targets = Optional.empty();
+            position = section.map(current -> precedingRecord(head, current)).orElse(position.at(head.timeline(), 0));
+        }
+        return step;
+    }
+
+    /** Returns the section of the current record; empty if that record has expired, and so have all older ones. */
+    private Optional<JournalSection> sectionIn(JournalHead head) {
+        return head.sections().stream()
+                .filter(section ->
+                        section.timeline().equals(position.timeline()) && section.firstRecord() <= position.record())
+                .findFirst();
+    }
+
+    private ScrubPosition precedingRecord(JournalHead head, JournalSection section) {
+        if (position.record() > section.firstRecord()) {
+            return position.at(section.timeline(), position.record() - 1);
+        }
+        int place = head.sections().indexOf(section);
+        if (place == 0) {
+            return position.at(head.timeline(), 0);
+        }
+        JournalSection parent = head.sections().get(place - 1);
+        return position.at(parent.timeline(), parent.lastRecord());
+    }
+
+    /** Returns the chunks of the current record, and the objects of the checkpoints at their entries. */
+    private List<Target> targetsOf(JournalHead head, JournalSection section) throws IOException {
+        JournalRecord record = journal.of(section).read(position.record());
+        List<Target> found = new ArrayList<>();
+        for (ChunkRef chunk : record.chunks()) {
+            if (chunk.previous().index() < section.lastIndex()) {
+                found.add(new Target(
+                        chunk.object(),
+                        now -> chunk.last().index() > now.start().index(),
+                        () -> originals
+                                .entries(chunk)
+                                .map(entries -> entries.build().encode())));
+            }
+        }
+        List<Checkpoint> checkpoints = head.checkpoints();
+        for (int i = 0; i < checkpoints.size(); i++) {
+            Checkpoint checkpoint = checkpoints.get(i);
+            if (record.start().index() < checkpoint.index()
+                    && checkpoint.index() <= Math.min(record.last().index(), section.lastIndex())) {
+                // A shared piece is checked only with the oldest checkpoint that uses it.
+                Set<ObjectRef> objects = objectsOf(checkpoint);
+                objects.removeAll(i == 0 ? Set.of() : objectsOf(checkpoints.get(i - 1)));
+                objects.forEach(object ->
+                        found.add(new Target(object, now -> now.checkpoints().contains(checkpoint), Optional::empty)));
+            }
+        }
+        return found;
+    }
+
+    private Set<ObjectRef> objectsOf(Checkpoint checkpoint) throws IOException {
+        try {
+            return new LinkedHashSet<>(
+                    CheckpointManifest.read(journal.store(), checkpoint).pieces());
+        } catch (DamagedObjectException e) {
+            // The check of the manifest reports the damage.
+            return new LinkedHashSet<>(List.of(checkpoint.manifest()));
+        }
+    }
+
+    private Step check(Target target) throws IOException {
+        long bytes = target.object.storedBytes();
+        try {
+            journal.store().read(target.object);
+            return new Step(bytes, Optional.empty(), false);
+        } catch (DamagedObjectException damage) {
+            requireJournal();
+            return target.isLive.test(storedHead()) ? repair(target, damage) : new Step(bytes, Optional.empty(), false);
+        }
+    }
+
+    private Step repair(Target target, DamagedObjectException damage) {
+        long bytes = target.object.storedBytes();
+        Optional<List<ByteBuffer>> content = target.original.get();
+        String problem = damage.problem();
+        // A replacement first deletes the object, so a failed one is retried at once. After that the pass continues,
+        // because a store that forbids deletions must not keep the other objects from being checked.
+        for (int attempt = 0; attempt < REPAIR_ATTEMPTS && content.isPresent(); attempt++) {
+            bytes += 2 * target.object.storedBytes();
+            try {
+                return new Step(bytes, Optional.of(damage), journal.store().replace(target.object, content.get()));
+            } catch (IOException e) {
+                problem = damage.problem() + ", and cannot be uploaded again (" + e.getMessage() + ")";
+            }
+        }
+        return new Step(bytes, Optional.of(new DamagedObjectException(damage.key(), problem)), false);
+    }
+
+    /** Reads the newest state without changing the writer's, which must check the records of other writers itself. */
+    private JournalHead storedHead() throws IOException {
+        return journal.readHead(Optional.of(timeline.head())).orElseThrow();
+    }
+
+    /** Keeps an emptied or unmounted store from being reported as damaged and written to. */
+    private void requireJournal() throws IOException {
+        long number = timeline.head().number();
+        if (!journal.has(number)) {
+            throw new LostJournalException(journal.layout().record(number));
+        }
+    }
+}

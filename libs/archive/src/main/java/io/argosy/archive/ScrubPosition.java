@@ -1,0 +1,59 @@
+package io.argosy.archive;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * How far a pass of the {@link ArchiveScrubber} has come.
+ *
+ * @param startedMillis when the pass began
+ * @param timeline the timeline of the journal record, which may be an ancestor
+ * @param record the journal record that is being checked; 0 if the pass has ended
+ * @param checkedObjects how many of that record's objects are checked
+ */
+record ScrubPosition(long startedMillis, UUID timeline, long record, int checkedObjects) {
+
+    ScrubPosition at(UUID newTimeline, long newRecord) {
+        return new ScrubPosition(startedMillis, newTimeline, newRecord, 0);
+    }
+
+    ScrubPosition nextObject() {
+        return new ScrubPosition(startedMillis, timeline, record, checkedObjects + 1);
+    }
+
+    /** Returns the newest stored position; empty if there is none, or if it is unreadable, which only repeats a pass. */
+    static Optional<ScrubPosition> load(Journal journal) throws IOException {
+        String key = journal.layout().scrubPosition(newest(journal.numbers(TimelineLayout.SCRUB)));
+        try {
+            return Optional.of(FieldReader.decode(
+                    key,
+                    journal.store().read(key),
+                    in -> new ScrubPosition(in.getLong(), in.getUuid(), in.getLong(), in.getInt())));
+        } catch (DamagedObjectException | MissingKeyException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Stores this position under the next number, and deletes the older ones. */
+    void save(Journal journal) throws IOException {
+        List<Long> older = journal.numbers(TimelineLayout.SCRUB);
+        journal.store()
+                .create(
+                        journal.layout().scrubPosition(newest(older) + 1),
+                        new FieldWriter()
+                                .putLong(startedMillis)
+                                .putUuid(timeline)
+                                .putLong(record)
+                                .putInt(checkedObjects)
+                                .toBuffer());
+        for (long number : older) {
+            journal.store().delete(journal.layout().scrubPosition(number));
+        }
+    }
+
+    private static long newest(List<Long> numbers) {
+        return numbers.isEmpty() ? 0 : numbers.get(numbers.size() - 1);
+    }
+}

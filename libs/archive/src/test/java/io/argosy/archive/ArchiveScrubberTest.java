@@ -1,0 +1,118 @@
+package io.argosy.archive;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class ArchiveScrubberTest {
+
+    private static final long NOW = SampleArchive.timeOf(100);
+
+    /** Has the entries of the child timeline only, so those of the parent's chunks differ. */
+    private static final ArchiveScrubber.Originals ORIGINALS = new ArchiveScrubber.Originals() {
+        @Override
+        public Optional<ChunkBuilder> entries(ChunkRef chunk) {
+            return Optional.of(
+                    SampleArchive.chunk("b", chunk.previous(), chunk.last().index()));
+        }
+
+        @Override
+        public Optional<ByteBuffer> users() {
+            return Optional.of(StandardCharsets.UTF_8.encode("alice"));
+        }
+    };
+
+    private final InMemoryStore store = new InMemoryStore();
+    private SampleArchive sample;
+
+    @BeforeEach
+    void fill(@TempDir Path scratch) throws IOException {
+        sample = new SampleArchive(store, SampleArchive.keys(), "g1", scratch).fill();
+    }
+
+    private ArchiveScrubber scrubber() throws IOException {
+        return new ArchiveScrubber(sample.writer, ORIGINALS);
+    }
+
+    private static List<String> finish(ArchiveScrubber scrubber) throws IOException {
+        List<String> found = new ArrayList<>();
+        while (scrubber.isDue(NOW)) {
+            ArchiveScrubber.Step step = scrubber.step(NOW);
+            step.damage().ifPresent(damage -> found.add((step.repaired() ? "repaired " : "") + damage.key()));
+        }
+        return found;
+    }
+
+    private List<String> keys(String pattern) {
+        return store.keys().stream()
+                .filter(Pattern.compile(pattern).asPredicate())
+                .toList();
+    }
+
+    private byte[] bytes(String key) throws IOException {
+        return store.get(key, 0, ObjectStore.OBJECT_BYTES_MAX).orElseThrow();
+    }
+
+    @Test
+    void everyDamagedObjectIsRepairedOrReportedOnce() throws IOException {
+        Random random = new Random(Long.getLong("argosy.firstSeed", 1));
+        List<String> repairable = keys(SampleArchive.CHILD + "/(log|users)/");
+        for (String key : keys("/(log|state|manifest)/|" + SampleArchive.CHILD + "/(users|journal)/")) {
+            byte[] intact = bytes(key);
+            byte[] damaged = intact.clone();
+            damaged[random.nextInt(damaged.length)] ^= 1;
+            store.overwrite(key, damaged);
+
+            assertThat(finish(scrubber())).containsExactly(repairable.contains(key) ? "repaired " + key : key);
+
+            assertThat(bytes(key)).isEqualTo(repairable.contains(key) ? intact : damaged);
+            store.overwrite(key, intact);
+        }
+    }
+
+    @Test
+    void objectsThatExpireDuringAPassAreNoDamage() throws IOException {
+        ArchiveScrubber scrubber = scrubber();
+        for (int step = 0; step < 5; step++) {
+            scrubber.step(NOW);
+        }
+        sample.append(80).checkpoint(80, 78).expire(80);
+        List<String> kept = store.keys();
+
+        assertThat(finish(scrubber)).isEmpty();
+        assertThat(store.keys()).isEqualTo(kept);
+    }
+
+    @Test
+    void passContinuesIfTheStoreForbidsTheRepair() throws IOException {
+        List<String> chunks = keys(SampleArchive.CHILD + "/log/");
+        chunks.forEach(key -> store.overwrite(key, new byte[1]));
+        store.setFaults((operation, key) -> operation == InMemoryStore.Operation.DELETE
+                ? InMemoryStore.Fault.DROP_REQUEST
+                : InMemoryStore.Fault.NONE);
+
+        assertThat(finish(scrubber())).containsExactlyInAnyOrderElementsOf(chunks);
+    }
+
+    @Test
+    void emptiedStoreIsNotWrittenTo() throws IOException {
+        for (String key : store.keys()) {
+            store.delete(key);
+        }
+
+        assertThatThrownBy(() -> finish(scrubber())).isInstanceOf(LostJournalException.class);
+        assertThat(store.keys()).isEmpty();
+    }
+}

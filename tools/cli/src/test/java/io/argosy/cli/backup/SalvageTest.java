@@ -1,0 +1,183 @@
+package io.argosy.cli.backup;
+
+import static io.argosy.cli.backup.Site.g1;
+import static io.argosy.cli.backup.StoredMessages.body;
+import static io.argosy.cli.backup.StoredMessages.message;
+import static io.argosy.cli.backup.StoredMessages.send;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.archive.Archive;
+import io.argosy.archive.ArchiveKeys;
+import io.argosy.archive.ObjectStore;
+import io.argosy.archive.ObjectStores;
+import io.argosy.broker.leader.backup.BackupConfig;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.Compression;
+import io.argosy.client.Producer;
+import io.argosy.client.PullConsumer;
+import io.argosy.client.QueueRef;
+import io.argosy.client.ReceivedMessage;
+import io.argosy.client.SimpleConsumer;
+import io.argosy.client.Transaction;
+import io.argosy.client.TransactionDecision;
+import io.argosy.wire.testing.LongRun;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Salvages a damaged backup with the commands that an operator uses, and reads past the lost messages. */
+@LongRun
+class SalvageTest {
+
+    private static final Duration LONG = Duration.ofHours(1);
+    private static final String LOST = "damaged-body";
+
+    @TempDir
+    private Path root;
+
+    @Test
+    void readersPassTheLostOffsetsOnEveryReplicaAndInTheNextBackup() throws Exception {
+        try (Site site = new Site(root, "site", 1);
+                ArgosyClient client = site.create().client()) {
+            Stream.of("orders", "payments").forEach(topic -> site.succeed("topic", "create", topic, "--queues", "1"));
+            site.succeed("topic", "create", "steps", "--queues", "1", "--type", "fifo");
+            try (Producer producer = client.producer()
+                    .compression(Compression.NONE)
+                    .transactionChecker(half -> TransactionDecision.UNKNOWN, "payments")
+                    .build()) {
+                for (String body : List.of("first", LOST, "last", LOST)) {
+                    producer.send(message("orders", body).keys("key").tag("tag").build());
+                    producer.send(message("steps", body).messageGroup("one").build());
+                    site.awaitArchived();
+                }
+                producer.send(message("payments", LOST).deliverAfter(LONG).build());
+                Transaction open =
+                        producer.sendInTransaction(message("payments", LOST).build());
+                try (SimpleConsumer holder =
+                        client.simpleConsumer("retrying").subscribe("orders").build()) {
+                    List<ReceivedMessage> held = new ArrayList<>();
+                    await().until(() -> held.addAll(holder.receive(4, LONG)) && held.size() == 4);
+                }
+                awaitCheckpoint(site);
+                site.wipeAll();
+                damage(site);
+
+                salvage(site);
+
+                assertThatThrownBy(open::commit).isInstanceOf(ArgosyException.Refused.class);
+                assertThat(site.succeed("timer", "list", "-o", "json").json().get("items"))
+                        .isEmpty();
+                assertReadable(site, client, "retrying");
+
+                // An empty replica must get a snapshot, because it cannot apply the lost entries.
+                site.restore(g1(3), Optional.empty());
+                site.awaitReady();
+                awaitCheckpoint(site);
+                site.wipeAll();
+                site.restoreAll(Optional.empty()).awaitRestores("following");
+                site.promote("--copy");
+                assertReadable(site, client, "restored");
+
+                for (String topic : List.of("orders", "steps")) {
+                    try (PullConsumer slow = client.pullConsumer("slow").build()) {
+                        QueueRef queue = client.queues(topic).get(0);
+                        slow.assign(queue, 0);
+                        slow.commit(queue, 0);
+                    }
+                }
+                site.succeed("topic", "create", "flood", "--queues", "1");
+                long lastIndex = site.broker(site.leader()).node().status().commitIndex();
+                await().until(() -> {
+                    send(producer, "flood", "", 5, 200_000);
+                    return site.broker(site.leader()).node().status().firstIndex() > lastIndex;
+                });
+                assertReadable(site, client, "saved");
+            }
+        }
+    }
+
+    /** Promotes replicas 1 and 2, and leaves replica 3 with the data of the failed ordinary restore. */
+    private static void salvage(Site site) {
+        site.restoreAll(Optional.empty()).awaitRestores("failed");
+        RestoreTest.assertRejected(site.tryPromote("--take-over"), "restore.salvage");
+        site.stopAll();
+        site.salvaging().restore(g1(1), Optional.empty());
+        site.restore(g1(2), Optional.empty());
+        site.awaitRestores("following");
+        RestoreTest.assertRejected(
+                site.tryPromote("--take-over"),
+                "topic orders queue 0: offset 1, offset 3",
+                "topic steps queue 0: offset 1, offset 3",
+                "topic payments queue 0: 2 delayed or uncommitted");
+        site.succeed(
+                "backup",
+                "promote",
+                "--admin",
+                site.admins(),
+                "--take-over",
+                "--yes",
+                "--accept-loss",
+                "damaged-messages");
+        site.awaitReady();
+    }
+
+    private static void awaitCheckpoint(Site site) throws IOException {
+        long index = site.broker(site.leader()).node().status().commitIndex();
+        BackupConfig config = site.config(g1(1)).backup();
+        try (ObjectStore store = ObjectStores.open(config.url().orElseThrow(), config.storeOptions())) {
+            Archive archive = new Archive(store, ArchiveKeys.NONE, "g1");
+            await().until(() -> archive.currentTimeline().orElseThrow().head().checkpoints().stream()
+                    .anyMatch(checkpoint -> checkpoint.index() >= index));
+        }
+    }
+
+    private static void damage(Site site) throws IOException {
+        try (Stream<Path> files = Files.walk(site.backup())) {
+            for (Path file : files.filter(each -> each.resolveSibling("").endsWith("log"))
+                    .toList()) {
+                String content = Files.readString(file, StandardCharsets.ISO_8859_1);
+                Files.writeString(file, content.replace(LOST, "X" + LOST.substring(1)), StandardCharsets.ISO_8859_1);
+            }
+        }
+    }
+
+    private static void assertReadable(Site site, ArgosyClient client, String group) throws IOException {
+        for (String topic : List.of("orders", "steps")) {
+            List<String> received = new ArrayList<>();
+            try (SimpleConsumer consumer =
+                    client.simpleConsumer(group).subscribe(topic).build()) {
+                await().until(() -> {
+                    for (ReceivedMessage message : consumer.receive(4, LONG)) {
+                        received.add(body(message));
+                        consumer.ack(message);
+                    }
+                    return received.size() >= 2;
+                });
+            }
+            assertThat(received).containsExactlyInAnyOrder("first", "last");
+            assertThat(site.succeed("consume", topic, "--until-end").out()).containsSubsequence("first", "last");
+        }
+        assertThat(site.succeed("consume", "orders", "--until-end", "--tag", "tag")
+                        .out())
+                .containsSubsequence("first", "last");
+        assertThat(site.succeed("message", "list", "orders", "-o", "json")
+                        .json()
+                        .get("items"))
+                .hasSize(2);
+        assertThat(site.succeed("message", "query", "orders", "--key", "key", "-o", "json")
+                        .json()
+                        .get("items"))
+                .hasSize(2);
+    }
+}
