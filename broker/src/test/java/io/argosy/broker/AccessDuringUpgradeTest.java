@@ -71,6 +71,7 @@ class AccessDuringUpgradeTest {
             assertThat(status.getCode()).isEqualTo(AdminCode.ADMIN_CODE_FAILED_PRECONDITION);
             assertThat(status.getMessage()).contains("feature level 13");
         }
+        assertThat(store(User.newBuilder().setQueues(5), 2).getMessage()).contains("feature level 17");
         assertThat(store(User.newBuilder().setConnections(50), 2).getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
     }
 

@@ -36,6 +36,7 @@ import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.Status;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.proto.v2.UpdateOffsetRequest;
+import io.argosy.wire.access.AuthenticationResult;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
@@ -248,6 +249,16 @@ final class TenantIsolationTest {
                 .allSatisfy(error -> assertThat(error).contains("quota groups: 2", "--groups N"));
         assertThat(send(Who.READER, "%RETRY%shop-a").getCode()).isEqualTo(Code.OK);
         assertThat(commitOffset("shop-b").getCode()).isEqualTo(Code.OK);
+    }
+
+    @Test
+    void onlyAUserThatMayManageTheClusterHasNoDefaultQuotaOnQueues() {
+        var uses = one.broker.leading().uses();
+
+        assertThat(uses.reserveQueues(() -> new AuthenticationResult("viewer", ""), "large", 1_000_001))
+                .hasValueSatisfying(error -> assertThat(error.text()).contains("quota queues: 1000000"));
+        assertThat(uses.reserveQueues(() -> new AuthenticationResult(Who.MANAGER.name(), ""), "large", 1_000_001))
+                .isEmpty();
     }
 
     private static User.Builder user(Who who) {

@@ -136,6 +136,12 @@ public final class BackupFence {
             }
 
             @Override
+            public Optional<BrokerError> reserveQueues(
+                    Supplier<AuthenticationResult> identity, String topic, int queueCount) {
+                return access.reserveQueues(identity, topic, queueCount);
+            }
+
+            @Override
             public BrokerError denial(Caller caller, AccessPermission missing) {
                 return access.denial(caller, missing);
             }

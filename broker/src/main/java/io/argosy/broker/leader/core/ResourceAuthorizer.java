@@ -38,6 +38,11 @@ public interface ResourceAuthorizer {
         return Optional.empty();
     }
 
+    /** Like {@link #reserve}, for a topic that is about to be created with this number of queues, or to grow to it. */
+    default Optional<BrokerError> reserveQueues(Supplier<AuthenticationResult> identity, String topic, int queueCount) {
+        return Optional.empty();
+    }
+
     /** Returns the error for a client that lacks a permission. */
     default BrokerError denial(Caller caller, AccessPermission missing) {
         return new BrokerError(FORBIDDEN, "client " + caller.clientId() + " lacks the permission to " + missing);

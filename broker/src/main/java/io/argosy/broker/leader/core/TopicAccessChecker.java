@@ -102,6 +102,11 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer access)
         return access.reserve(identity, resource, name);
     }
 
+    /** Delegates to {@link ResourceAuthorizer#reserveQueues}. */
+    public Optional<BrokerError> reserveQueues(Supplier<AuthenticationResult> identity, String topic, int queueCount) {
+        return access.reserveQueues(identity, topic, queueCount);
+    }
+
     /** Returns the error for a topic that does not exist. */
     public static BrokerError missing(String name) {
         return new BrokerError(ErrorCode.TOPIC_NOT_FOUND, RouteEncoder.topicNotFoundText(name));

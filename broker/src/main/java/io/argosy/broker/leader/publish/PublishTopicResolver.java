@@ -183,6 +183,10 @@ public final class PublishTopicResolver {
     private void create(
             Caller caller, String name, int queueCount, TopicType type, Consumer<Outcome<TopicView>> listener) {
         Optional<BrokerError> overQuota = uses.reserve(caller::identity, Resource.TOPIC, name);
+        // Consumers depend on their retry topic, so the quota on queues never rejects it.
+        if (overQuota.isEmpty() && !ResourceNames.isRetryTopic(name)) {
+            overQuota = uses.reserveQueues(caller::identity, name, queueCount);
+        }
         if (overQuota.isPresent()) {
             listener.accept(new Outcome.Rejected<>(overQuota.get()));
             return;

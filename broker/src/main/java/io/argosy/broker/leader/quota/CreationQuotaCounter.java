@@ -6,13 +6,17 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
- * Counts one user's topics, or one user's consumer groups, to enforce the quota on their number. A new name is reserved
+ * Counts one user's topics, consumer groups or queues, to enforce the quota on their number. A new name is reserved
  * until its creation is applied, so that concurrent requests cannot exceed the quota. Thread-safe, because requests
  * need the result synchronously.
  */
 final class CreationQuotaCounter {
+
+    /** @param counted the part of {@code wanted} that is already included in {@link #existing} */
+    private record Reservation(long counted, long wanted, long nanos) {}
 
     /**
      * The minimum interval between recounts of a user's existing topics or consumer groups. A recount scans all topics
@@ -30,9 +34,9 @@ final class CreationQuotaCounter {
      * The names of the topics or consumer groups that are about to be created, each with the time when its creation was
      * last requested. These names count toward the quota as if they already existed.
      */
-    private final Map<String, Long> reserved = new HashMap<>();
+    private final Map<String, Reservation> reserved = new HashMap<>();
 
-    private int existing;
+    private long existing;
     private OptionalLong listedNanos = OptionalLong.empty();
 
     /**
@@ -41,18 +45,40 @@ final class CreationQuotaCounter {
      * @param listing returns the existing names that count toward the quota
      * @return false if the new resource would exceed the limit
      */
-    synchronized boolean reserve(String name, long limit, Supplier<Set<String>> listing, long nowNanos) {
+    boolean reserve(String name, long limit, Supplier<Set<String>> listing, long nowNanos) {
+        return reserve(
+                name,
+                0,
+                1,
+                limit,
+                () -> listing.get().stream().collect(Collectors.toMap(each -> each, each -> 1L)),
+                nowNanos);
+    }
+
+    /**
+     * Reserves quota for a resource whose amount is about to grow from {@code current} to {@code wanted}.
+     *
+     * @param listing returns the existing amounts that count toward the quota, by name
+     */
+    synchronized boolean reserve(
+            String name, long current, long wanted, long limit, Supplier<Map<String, Long>> listing, long nowNanos) {
         if (listedNanos.isEmpty() || nowNanos - listedNanos.getAsLong() >= LISTING_NANOS) {
-            Set<String> names = listing.get();
-            existing = names.size();
-            reserved.entrySet()
-                    .removeIf(each -> names.contains(each.getKey()) || nowNanos - each.getValue() >= RESERVATION_NANOS);
+            Map<String, Long> amounts = listing.get();
+            existing = amounts.values().stream().mapToLong(Long::longValue).sum();
+            reserved.replaceAll((each, old) -> new Reservation(amounts.getOrDefault(each, 0L), old.wanted, old.nanos));
+            reserved.values()
+                    .removeIf(each -> each.counted >= each.wanted || nowNanos - each.nanos >= RESERVATION_NANOS);
             listedNanos = OptionalLong.of(nowNanos);
         }
-        if (!reserved.containsKey(name) && existing + reserved.size() >= limit) {
+        Reservation before = reserved.getOrDefault(name, new Reservation(current, current, nowNanos));
+        long used = existing
+                + reserved.values().stream()
+                        .mapToLong(each -> each.wanted - each.counted)
+                        .sum();
+        if (wanted > before.wanted && used + wanted - before.wanted > limit) {
             return false;
         }
-        reserved.put(name, nowNanos);
+        reserved.put(name, new Reservation(before.counted, Math.max(wanted, before.wanted), nowNanos));
         return true;
     }
 }

@@ -2,10 +2,11 @@ package io.argosy.broker.leader.quota;
 
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.state.group.ConsumerGroupTable;
-import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.access.AccessPermission;
 import io.argosy.wire.access.AccessPermission.Action;
@@ -14,6 +15,7 @@ import io.argosy.wire.access.AccessTable;
 import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.access.Quota;
 import io.argosy.wire.name.ResourceNames;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongSupplier;
@@ -22,17 +24,20 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Enforces the quotas on the number of topics and consumer groups, in addition to the permission checks. The broker
+ * Enforces the quotas on the number of topics, queues and consumer groups, in addition to the permission checks. The broker
  * does not record who created a resource, so a user's quota counts every resource that the user has the permission to
  * create (ADR 34). Retry and dead-letter topics count as their consumer group. Thread-safe.
  */
 public record CreationQuotas(
         ClientAuthorizer rights,
         UserQuotaRegistry quotas,
-        TopicCatalog topics,
+        TopicTable topics,
         ConsumerGroupTable groups,
         LongSupplier nanoClock)
         implements ResourceAuthorizer {
+
+    /** The quota on queues of a user that has none set and may not manage the cluster. */
+    private static final long QUEUES_DEFAULT = TopicTable.GROUP_QUEUES_MAX / 4;
 
     @Override
     public boolean allows(Caller caller, Action action, Resource resource, String name) {
@@ -67,6 +72,49 @@ public record CreationQuotas(
                         own.get().rejectCreation(quota, (isTopic ? "topic " : "consumer group ") + counted.name()));
     }
 
+    @Override
+    public Optional<BrokerError> reserveQueues(Supplier<AuthenticationResult> identity, String topic, int queueCount) {
+        AccessTable table = rights.table();
+        int current = topics.topic(topic).map(TopicView::queueCount).orElse(0);
+        if (table.isOff() || table.isLogOnly() || queueCount <= current) {
+            return Optional.empty();
+        }
+        String user = identity.get().user();
+        long configured =
+                quotas.of(identity).map(own -> own.limit(Quota.QUEUES)).orElse(0L);
+        if (configured == 0 && (!table.isActive(user) || table.allows(user, AccessPermission.MANAGE_CLUSTER))) {
+            return Optional.empty();
+        }
+        long limit = configured == 0 ? QUEUES_DEFAULT : configured;
+        if (quotas.queuesOf(user)
+                .reserve(topic, current, queueCount, limit, () -> queuesOf(user), nanoClock.getAsLong())) {
+            return Optional.empty();
+        }
+        quotas.countRejection(user, Quota.QUEUES);
+        return Optional.of(new BrokerError(
+                ErrorCode.FORBIDDEN,
+                "topic " + topic + " cannot have " + queueCount + " queues: user '" + user + "' would exceed its quota "
+                        + Quota.QUEUES.text(limit) + "; use fewer queues, delete unused topics permanently, or ask an"
+                        + " operator to run 'argosy user alter " + user + " --queues N'"));
+    }
+
+    /**
+     * Deleted topics count too. Otherwise a user could fill the broker group with them, and the deleted topics of other
+     * users would be purged to make room.
+     */
+    private Map<String, Long> queuesOf(String user) {
+        return Stream.concat(topics.all().stream(), topics.deleted())
+                .filter(topic -> mayCreate(user, countedAs(Resource.TOPIC, topic.name())))
+                .collect(Collectors.groupingBy(
+                        topic -> topic.isDeleted() ? "" : topic.name(), Collectors.summingLong(TopicView::queueCount)));
+    }
+
+    private boolean mayCreate(String user, AccessPermission manage) {
+        Action use = manage.resource() == Resource.TOPIC ? Action.PUBLISH : Action.SUBSCRIBE;
+        return rights.table().allows(user, manage)
+                || rights.table().allows(user, AccessPermission.to(use, manage.resource(), manage.name()));
+    }
+
     /**
      * Returns the resource that counts toward the quota. As in permission checks, a retry or dead-letter topic counts
      * as its consumer group.
@@ -96,14 +144,11 @@ public record CreationQuotas(
     }
 
     private Set<String> namesOf(String user, Resource resource) {
-        AccessTable table = rights.table();
-        Action use = resource == Resource.TOPIC ? Action.PUBLISH : Action.SUBSCRIBE;
         return Stream.concat(
                         topics.all().stream().map(TopicView::name).map(name -> countedAs(Resource.TOPIC, name)),
                         groups.groups().stream().map(name -> countedAs(Resource.GROUP, name)))
                 .filter(manage -> manage.resource() == resource)
-                .filter(manage -> table.allows(user, manage)
-                        || table.allows(user, AccessPermission.to(use, resource, manage.name())))
+                .filter(manage -> mayCreate(user, manage))
                 .map(AccessPermission::name)
                 .collect(Collectors.toSet());
     }

@@ -13,9 +13,11 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,6 +42,9 @@ public final class UserQuotaRegistry {
 
     /** The quotas that are currently enforced; empty while access control is off. */
     private volatile Map<String, UserQuota> users = Map.of();
+
+    /** By user. They are not part of a {@link UserQuota}, because users without quotas have a default limit on queues. */
+    private final Map<String, CreationQuotaCounter> queues = new ConcurrentHashMap<>();
 
     public UserQuotaRegistry(QuotaMeter meter, LongSupplier nanoClock) {
         this.meter = meter;
@@ -74,6 +79,8 @@ public final class UserQuotaRegistry {
             }
         }
         known = Map.copyOf(after);
+        queues.keySet()
+                .retainAll(settings.getUsersList().stream().map(User::getName).collect(Collectors.toSet()));
         users = settings.getAccess() == AccessMode.ACCESS_MODE_ON ? known : Map.of();
     }
 
@@ -99,5 +106,13 @@ public final class UserQuotaRegistry {
         return now.isEmpty()
                 ? Optional.empty()
                 : Optional.ofNullable(now.get(identity.get().user()));
+    }
+
+    CreationQuotaCounter queuesOf(String user) {
+        return queues.computeIfAbsent(user, any -> new CreationQuotaCounter());
+    }
+
+    void countRejection(String user, Quota quota) {
+        meter.of(user, quota).rejected().run();
     }
 }

@@ -97,6 +97,15 @@ final class AdminCall<A> {
                 .map(BrokerError::text));
     }
 
+    /** Rejects the request and returns true if giving the topic this number of queues would exceed the user's quota. */
+    boolean exceedsQueueQuota(String topic, int queueCount) {
+        return failsPrecondition(dependencies
+                .leading()
+                .uses()
+                .reserveQueues(() -> new AuthenticationResult(operator.user(), ""), topic, queueCount)
+                .map(BrokerError::text));
+    }
+
     /**
      * Returns the timestamp to store with a settings change, or 0 if the broker group's feature level cannot store one.
      * Of two conflicting changes, the newer timestamp wins.

@@ -38,6 +38,7 @@ record ClusterSettingsHandler(AdminDependencies parts, InstantSource clock) {
                 .setStatus(AdminResponses.OK)
                 .setReady(parts.state().features().isOn(Feature.SHARED_SETTINGS))
                 .setEnforcesTenantLimits(parts.state().features().isOn(Feature.TENANT_LIMITS))
+                .setEnforcesQueueQuotas(parts.state().features().isOn(Feature.QUEUE_QUOTAS))
                 .setEnforcesReserves(parts.state().features().isOn(Feature.RESERVES));
         parts.state()
                 .settings()
@@ -72,6 +73,9 @@ record ClusterSettingsHandler(AdminDependencies parts, InstantSource clock) {
             return;
         }
         if (ClusterSettingsValidator.addsTenantLimits(current(), next) && call.lacks(Feature.TENANT_LIMITS)) {
+            return;
+        }
+        if (ClusterSettingsValidator.addsQueueQuotas(current(), next) && call.lacks(Feature.QUEUE_QUOTAS)) {
             return;
         }
         if (ClusterSettingsValidator.addsReserves(current(), next) && call.lacks(Feature.RESERVES)) {

@@ -77,6 +77,10 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
         reserves().admit(request.getName(), bytes != 0, bytes, call, reserve -> create(request, reserve, call));
     }
 
+    private boolean isNew(String name) {
+        return parts.topics().topic(name).isEmpty();
+    }
+
     private TopicReserveAdmission reserves() {
         return new TopicReserveAdmission(parts);
     }
@@ -100,7 +104,8 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
         }
         Optional<String> problem =
                 ResourceNames.topicProblem(request.getName()).or(() -> TopicLimits.problem(queueCount, retention));
-        if (call.isInvalid(problem)) {
+        if (call.isInvalid(problem)
+                || (isNew(request.getName()) && call.exceedsQueueQuota(request.getName(), queueCount))) {
             return;
         }
         boolean chosen =
@@ -135,7 +140,8 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
         Optional<String> problem = ResourceNames.topicProblem(request.getName())
                 .or(() -> TopicLimits.problem(like.getQueueCount(), retention))
                 .or(() -> spreadProblem(request));
-        if (call.isInvalid(problem)) {
+        if (call.isInvalid(problem)
+                || (isNew(request.getName()) && call.exceedsQueueQuota(request.getName(), like.getQueueCount()))) {
             return;
         }
         TopicSettings settings = new TopicSettings(
@@ -258,7 +264,7 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
                         .filter(topic -> settings.queueCount().orElse(Integer.MAX_VALUE) < topic.queueCount())
                         .map(topic -> "topic " + topic.name() + " has " + topic.queueCount()
                                 + " queues, and the number of queues cannot be reduced"));
-        if (call.isInvalid(problem)) {
+        if (call.isInvalid(problem) || call.exceedsQueueQuota(request.getName(), request.getQueueCount())) {
             return;
         }
         long now = clock.millis();

@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.admin;
 
+import io.argosy.broker.leader.access.NamespaceReserves;
 import io.argosy.broker.leader.retention.ByteSizes;
 import io.argosy.broker.leader.retention.ReserveAllocator;
 import io.argosy.broker.state.command.TopicReserve;
@@ -12,7 +13,9 @@ import io.argosy.wire.access.AccessPermission;
 import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.AccessPermission.Resource;
 import io.argosy.wire.name.ShellQuoting;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -50,29 +53,71 @@ record TopicReserveAdmission(AdminDependencies parts) {
         } else {
             call.onLeader(() -> {
                 if (!call.lacks(Feature.RESERVES)) {
-                    ReserveAllocator reserves = parts.leading().reserves();
-                    then.accept(Optional.of(new TopicReserve(
-                            bytes, reserves.poolBytes(), reserves.namespaces().limitBytes(topic))));
+                    then.accept(Optional.of(withLimits(topic, bytes)));
                 }
             });
         }
     }
 
-    /** Returns the error for a reserve that does not fit. */
-    AdminStatus rejection(ReserveTooLarge problem) {
+    /** The state machine adds up the reserves as they are set, so the pool is extended by the parts without effect. */
+    private TopicReserve withLimits(String topic, long bytes) {
+        ReserveAllocator reserves = parts.leading().reserves();
+        return new TopicReserve(
+                bytes,
+                reserves.poolBytes() + bytesAboveNamespaceLimits(),
+                reserves.namespaces().limitBytes(topic));
+    }
+
+    private long bytesAboveNamespaceLimits() {
+        NamespaceReserves namespaces = parts.leading().reserves().namespaces();
+        Map<String, Long> left = new HashMap<>(namespaces.limits());
+        parts.topics()
+                .withReserve()
+                .forEach(topic -> left.computeIfPresent(
+                        namespaces.namespaces().of(topic.name()), (namespace, bytes) -> bytes - topic.reserveBytes()));
+        return left.values().stream().mapToLong(bytes -> Math.max(0, -bytes)).sum();
+    }
+
+    /**
+     * Returns why the caller cannot restore the deleted topic with its reserve under the given name. A caller that may
+     * manage the cluster always can, so that a limit never makes messages unrecoverable. Call it on the leader.
+     */
+    Optional<String> undeleteProblem(TopicView deleted, String name) {
+        if (deleted.reserveBytes() == 0 || AdminCaller.current().may(Action.MANAGE, Resource.CLUSTER, "")) {
+            return Optional.empty();
+        }
+        TopicReserve wanted = withLimits(name, deleted.reserveBytes());
+        boolean leavesLimit = wanted.namespaceBytes() == TopicReserve.UNLIMITED
+                && parts.leading().reserves().namespaces().limitBytes(deleted.name()) != TopicReserve.UNLIMITED;
+        Optional<String> problem = leavesLimit
+                ? Optional.of(
+                        "the new name would take its reserve out of its namespace. Choose a name in that namespace")
+                : parts.topics()
+                        .reserveProblem(name, wanted)
+                        .map(tooLarge -> describe(tooLarge) + ". Lower other reserves");
+        return problem.map(text -> "topic " + deleted.name() + " cannot be restored, because " + text
+                + ", or ask a user that may manage the cluster to restore the topic");
+    }
+
+    private String describe(ReserveTooLarge problem) {
         boolean pool = problem.namespace().isEmpty();
+        long withoutEffect = pool ? bytesAboveNamespaceLimits() : 0;
         String limit = pool
                 ? "the reserve pool of broker group " + parts.groupName()
                 : "the reserve of namespace " + problem.namespace();
-        String raise = pool
+        return "a reserve of " + ByteSizes.format(problem.reserveBytes()) + " does not fit: " + limit + " is "
+                + ByteSizes.format(problem.limitBytes() - withoutEffect) + ", and other topics have reserved "
+                + ByteSizes.format(Math.max(0, problem.othersBytes() - withoutEffect)) + ", which leaves "
+                + ByteSizes.format(Math.max(0, problem.limitBytes() - problem.othersBytes()));
+    }
+
+    /** Returns the error for a reserve that does not fit. */
+    AdminStatus rejection(ReserveTooLarge problem) {
+        String raise = problem.namespace().isEmpty()
                 ? "enlarge the log: the pool is 10% of the log limit (raft.maxBytes), up to "
                         + ByteSizes.format(TopicLimits.RESERVE_BYTES_MAX)
                 : "run 'argosy namespace alter --reserve SIZE " + ShellQuoting.quoteLast(problem.namespace()) + "'";
         return AdminResponses.failedPrecondition(
-                "a reserve of " + ByteSizes.format(problem.reserveBytes()) + " does not fit: "
-                        + limit + " is " + ByteSizes.format(problem.limitBytes()) + ", and other topics have reserved "
-                        + ByteSizes.format(problem.othersBytes()) + ", which leaves "
-                        + ByteSizes.format(Math.max(0, problem.limitBytes() - problem.othersBytes()))
-                        + ". Choose a smaller reserve, lower other reserves, or " + raise);
+                describe(problem) + ". Choose a smaller reserve, lower other reserves, or " + raise);
     }
 }

@@ -118,6 +118,9 @@ record UndeleteHandler(AdminDependencies parts, InstantSource clock) {
                             : UndeleteResponse.newBuilder().setStatus(status).build());
             return;
         }
+        if (call.failsPrecondition(new TopicReserveAdmission(parts).undeleteProblem(deleted.get(), name))) {
+            return;
+        }
         SortedMap<String, SortedSet<String>> pulling = withOtherOffsets(deleted.get(), request);
         if (!pulling.isEmpty()) {
             call.end(AdminResponses.failedPrecondition(

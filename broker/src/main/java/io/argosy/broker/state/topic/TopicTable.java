@@ -192,7 +192,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
      *
      * @param name the name of an existing or new topic
      */
-    public Optional<TopicCommandOutcome> reserveProblem(String name, TopicReserve wanted) {
+    public Optional<TopicCommandOutcome.ReserveTooLarge> reserveProblem(String name, TopicReserve wanted) {
         if (wanted.bytes() <= topic(name).map(TopicView::reserveBytes).orElse(0L)) {
             return Optional.empty();
         }

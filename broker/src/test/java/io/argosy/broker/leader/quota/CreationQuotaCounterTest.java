@@ -3,6 +3,7 @@ package io.argosy.broker.leader.quota;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -52,5 +53,16 @@ final class CreationQuotaCounterTest {
 
         assertThat(reserve("c", CreationQuotaCounter.RESERVATION_NANOS)).isTrue();
         assertThat(reserve("d", CreationQuotaCounter.RESERVATION_NANOS)).isFalse();
+    }
+
+    @Test
+    void growthCountsOnceWhetherOrNotItIsListedYet() {
+        long later = CreationQuotaCounter.LISTING_NANOS;
+
+        assertThat(names.reserve("a", 2, 4, 10, () -> Map.of("a", 2L), 0)).isTrue();
+        assertThat(names.reserve("a", 4, 8, 10, () -> Map.of("a", 4L), 1)).isTrue();
+        assertThat(names.reserve("b", 0, 3, 10, () -> Map.of("a", 4L), 2)).isFalse();
+        assertThat(names.reserve("b", 0, 3, 10, () -> Map.of("a", 4L), later)).isFalse();
+        assertThat(names.reserve("b", 0, 2, 10, () -> Map.of("a", 4L), later)).isTrue();
     }
 }

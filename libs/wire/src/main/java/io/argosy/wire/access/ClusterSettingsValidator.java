@@ -7,9 +7,11 @@ import io.argosy.proto.v1.User;
 import io.argosy.wire.name.Namespaces;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * Validates the cluster settings. Both the tool that makes a change and the broker that receives it run these checks.
@@ -79,6 +81,18 @@ public final class ClusterSettingsValidator {
      */
     public static boolean addsTenantLimits(ClusterSettings before, ClusterSettings next) {
         return !tenantLimits(before).containsAll(tenantLimits(next));
+    }
+
+    /** Returns whether the new settings add or change a user's quota on queues, which needs feature level 17. */
+    public static boolean addsQueueQuotas(ClusterSettings before, ClusterSettings next) {
+        return !queueQuotas(before).containsAll(queueQuotas(next));
+    }
+
+    private static Set<Map.Entry<String, Long>> queueQuotas(ClusterSettings settings) {
+        return settings.getUsersList().stream()
+                .filter(user -> user.getQueues() != 0)
+                .map(user -> Map.entry(user.getName(), user.getQueues()))
+                .collect(Collectors.toSet());
     }
 
     /** Returns whether the new settings add or change the reserve of a namespace, which needs feature level 16. */

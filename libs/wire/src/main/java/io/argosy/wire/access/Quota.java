@@ -2,7 +2,7 @@ package io.argosy.wire.access;
 
 import io.argosy.proto.v1.User;
 
-/** The kinds of per-user quota. A limit of 0 means unlimited. */
+/** The kinds of per-user quota. A limit of 0 means that the quota is not set. */
 public enum Quota {
     BYTES_IN("bytes-in", "a second"),
     MESSAGES_IN("messages-in", "a second"),
@@ -10,7 +10,8 @@ public enum Quota {
     MESSAGES_OUT("messages-out", "a second"),
     CONNECTIONS("connections", "to each broker"),
     TOPICS("topics", "in each broker group"),
-    GROUPS("groups", "in each broker group");
+    GROUPS("groups", "in each broker group"),
+    QUEUES("queues", "in each broker group");
 
     /**
      * The phrase that the error message of every quota rejection contains. It distinguishes a quota rejection from an
@@ -37,7 +38,7 @@ public enum Quota {
     public boolean isRate() {
         return switch (this) {
             case BYTES_IN, MESSAGES_IN, BYTES_OUT, MESSAGES_OUT -> true;
-            case CONNECTIONS, TOPICS, GROUPS -> false;
+            case CONNECTIONS, TOPICS, GROUPS, QUEUES -> false;
         };
     }
 
@@ -50,6 +51,7 @@ public enum Quota {
             case CONNECTIONS -> user.getConnections();
             case TOPICS -> user.getTopics();
             case GROUPS -> user.getGroups();
+            case QUEUES -> user.getQueues();
         };
     }
 
@@ -62,6 +64,7 @@ public enum Quota {
             case CONNECTIONS -> user.setConnections(limit);
             case TOPICS -> user.setTopics(limit);
             case GROUPS -> user.setGroups(limit);
+            case QUEUES -> user.setQueues(limit);
         }
     }
 

@@ -191,6 +191,9 @@ final class ClusterSettingsPlanner {
         if (ClusterSettingsValidator.addsTenantLimits(before, after)) {
             plan.requireLevel("a user's topics, groups or remoting-admin setting", Feature.TENANT_LIMITS.level());
         }
+        if (ClusterSettingsValidator.addsQueueQuotas(before, after)) {
+            plan.requireLevel("a user's queues setting", Feature.QUEUE_QUOTAS.level());
+        }
         if (after.getUsersList().stream()
                 .anyMatch(user ->
                         user.getName().equals(plan.callerName()) && (user.getDisabled() || !user.getSuperuser()))) {

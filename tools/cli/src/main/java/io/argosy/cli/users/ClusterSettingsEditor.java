@@ -148,7 +148,11 @@ public final class ClusterSettingsEditor {
      * @param table the settings and their version, or empty if the broker group has no settings yet
      */
     private record BrokerGroupCopy(
-            Group group, Optional<SettingsTable> table, boolean enforcesTenantLimits, boolean enforcesReserves) {}
+            Group group,
+            Optional<SettingsTable> table,
+            boolean enforcesTenantLimits,
+            boolean enforcesReserves,
+            boolean enforcesQueueQuotas) {}
 
     private final AdminClient admin;
     private final Consumer<String> notes;
@@ -202,7 +206,8 @@ public final class ClusterSettingsEditor {
                         group,
                         answer.hasTable() ? Optional.of(answer.getTable()) : Optional.empty(),
                         answer.getEnforcesTenantLimits(),
-                        answer.getEnforcesReserves()));
+                        answer.getEnforcesReserves(),
+                        answer.getEnforcesQueueQuotas()));
                 if (!answer.getReady()) {
                     unavailable.add(CommandFailure.rejected("broker group " + group.name()
                             + " cannot store users and permissions yet: upgrade all its replicas to this version, then run 'argosy"
@@ -320,6 +325,9 @@ public final class ClusterSettingsEditor {
         for (BrokerGroupCopy part : parts) {
             if (!part.enforcesTenantLimits && ClusterSettingsValidator.addsTenantLimits(before, next)) {
                 throw levelTooLow("--topics, --groups and --remoting-admin false need", Feature.TENANT_LIMITS, part);
+            }
+            if (!part.enforcesQueueQuotas && ClusterSettingsValidator.addsQueueQuotas(before, next)) {
+                throw levelTooLow("--queues needs", Feature.QUEUE_QUOTAS, part);
             }
             if (!part.enforcesReserves && ClusterSettingsValidator.addsReserves(before, next)) {
                 throw levelTooLow("the reserve of a namespace needs", Feature.RESERVES, part);

@@ -105,6 +105,16 @@ final class QuotaOptions {
         limits.put(Quota.GROUPS, limit);
     }
 
+    @Option(
+            names = "--queues",
+            paramLabel = "N|none",
+            converter = QuotaConverter.class,
+            description = "Maximum number of queues in the user's topics in each broker group, including deleted topics"
+                    + " that can be restored. With 'none', a user that may not manage the cluster can have 1,000,000")
+    void queues(long limit) {
+        limits.put(Quota.QUEUES, limit);
+    }
+
     boolean isEmpty() {
         return limits.isEmpty();
     }

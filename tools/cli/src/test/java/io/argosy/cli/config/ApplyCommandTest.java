@@ -180,6 +180,7 @@ final class ApplyCommandTest {
                     connections: none
                     topics: none
                     groups: none
+                    queues: none
                 ...
                 """);
         ok(apply(argosy("export -o json").out(), "--check", "--prune"));

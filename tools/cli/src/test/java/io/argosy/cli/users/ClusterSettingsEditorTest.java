@@ -64,6 +64,14 @@ final class ClusterSettingsEditorTest {
     }
 
     @Test
+    void aQuotaOnQueuesIsRejectedWhileABrokerGroupWouldIgnoreIt() {
+        done("user", "create", "shop");
+
+        assertThat(groups.run("user", "alter", "shop", "--queues", "5").err())
+                .contains("nothing was changed", "feature level 17");
+    }
+
+    @Test
     void tenantLimitsAreRejectedWhileAnyBrokerGroupWouldIgnoreThem() {
         done("user", "create", "shop");
         done("user", "alter", "shop", "--topics", "5");

@@ -164,6 +164,47 @@ final class ReserveCommandsTest {
         assertThat(done("audit list -o json").out()).contains("namespace shop reserve bytes 4194304");
     }
 
+    @Test
+    @Order(5)
+    void anUndeleteTakesNoReserveFromOtherNamespaces() {
+        String tenant = " --user shop --user-secret-file " + secret;
+        done("namespace alter shop --reserve 3MiB");
+        done("topic create shop%old --queues 1 --reserve 2MiB");
+        done("topic delete shop%old --yes");
+        done("topic alter shop%orders --reserve 3MiB");
+        done("topic alter ledger --reserve none");
+
+        assertThat(asUser("topic undelete shop%old" + tenant).err())
+                .contains("cannot be restored", "the reserve of namespace shop is 3MiB");
+
+        done("topic undelete shop%old");
+        assertThat(fails(CliExitCodes.REFUSED, "topic create large --reserve 16GiB"))
+                .contains("other topics have reserved 3MiB");
+    }
+
+    @Test
+    @Order(6)
+    void everyWayToAddQueuesIsLimitedByTheQuotaAndDeletedTopicsCount() {
+        cluster.done("user", "create", "bank", "--secret-from", secret.toString());
+        done("acl grant bank manage topic:bank-*");
+        done("acl grant bank publish topic:bank-*");
+        done("user alter bank --queues 10");
+        done("topic create bank-deleted --queues 4");
+        done("topic delete bank-deleted --yes");
+        String tenant = " --user bank --user-secret-file " + secret;
+
+        await().untilAsserted(() -> assertThat(
+                        asUser("topic create bank-a --queues 4" + tenant).code())
+                .isZero());
+        assertThat(asUser("topic alter bank-a --queues 6" + tenant).code()).isZero();
+
+        for (String line :
+                new String[] {"topic create bank-b --queues 1", "topic alter bank-a --queues 7", "produce bank-c -m x"
+                }) {
+            assertThat(asUser(line + tenant).err()).contains("quota queues: 10", "--queues N");
+        }
+    }
+
     private Run asUser(String line) {
         return Run.of((line + " -e " + cluster.endpoints()).split(" ", -1));
     }
