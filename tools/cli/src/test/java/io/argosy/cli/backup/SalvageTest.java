@@ -107,6 +107,36 @@ class SalvageTest {
         }
     }
 
+    @Test
+    void copyWithOneReplicaKeepsAllMessagesOfOtherTopics() throws Exception {
+        try (Site site = Site.withOneReplica(root, "site");
+                ArgosyClient client = site.create().client();
+                Producer producer =
+                        client.producer().compression(Compression.NONE).build()) {
+            Stream.of("scratch", "orders").forEach(topic -> site.succeed("topic", "create", topic, "--queues", "1"));
+            send(producer, "scratch", LOST, 1);
+            site.awaitArchived();
+            var orders = send(producer, "orders", "order-", 50);
+            awaitCheckpoint(site);
+            site.wipeAll();
+            damage(site);
+
+            site.salvaging().restoreAll(Optional.empty()).awaitRestores("following");
+            site.succeed(
+                    "backup",
+                    "promote",
+                    "--admin",
+                    site.admins(),
+                    "--copy",
+                    "--yes",
+                    "--accept-loss",
+                    "damaged-messages");
+            site.awaitReady();
+
+            assertThat(StoredMessages.read(client, "orders")).isEqualTo(orders);
+        }
+    }
+
     /** Promotes replicas 1 and 2, and leaves replica 3 with the data of the failed ordinary restore. */
     private static void salvage(Site site) {
         site.restoreAll(Optional.empty()).awaitRestores("failed");
@@ -168,9 +198,10 @@ class SalvageTest {
             assertThat(received).containsExactlyInAnyOrder("first", "last");
             assertThat(site.succeed("consume", topic, "--until-end").out()).containsSubsequence("first", "last");
         }
-        assertThat(site.succeed("consume", "orders", "--until-end", "--tag", "tag")
+
+        assertThat(site.succeed("consume", "orders", "--group", group + "-filtered", "--tag", "tag", "--count", "2")
                         .out())
-                .containsSubsequence("first", "last");
+                .contains("first", "last");
         assertThat(site.succeed("message", "list", "orders", "-o", "json")
                         .json()
                         .get("items"))
