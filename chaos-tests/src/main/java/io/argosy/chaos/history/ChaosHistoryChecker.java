@@ -108,6 +108,11 @@ public final class ChaosHistoryChecker {
         turns.faulty(fromNanos - baseNanos, toNanos - baseNanos);
     }
 
+    /** Records an election that took place shortly after the given time. */
+    public synchronized void leaderChanged(long earliestNanos) {
+        turns.leaderChanged(earliestNanos - baseNanos);
+    }
+
     /** Records that a client process has exited. */
     public synchronized void clientDied(long client, long nowNanos) {
         turns.died(client, nowNanos - baseNanos);

@@ -7,13 +7,15 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Checks that each consumer group processes only one message of a message group at a time, across all its consumers.
  * Times are nanoseconds since the start of the run.
  *
- * <p>A concurrent redelivery is allowed only in the cases that docs/concepts/guarantees.md lists: the client was killed
- * or suspended, or the message was delivered while a leader, connection or client was failing.
+ * <p>A concurrent redelivery is allowed only in the cases that docs/concepts/consumers.md lists: the client was killed
+ * or suspended, the message was delivered while a leader, connection or client was failing, or a failover shortened a
+ * lease that the client cannot renew.
  */
 @SuppressWarnings("EnumOrdinal") // Enum ordinals are safe, because they are not kept beyond one test run.
 final class FifoExclusivityChecker {
@@ -33,6 +35,12 @@ final class FifoExclusivityChecker {
      * a while before recording it.
      */
     private static final long AGAIN_NANOS = 20 * SECOND;
+
+    /** A failover shortens the leases of this period to 30 s, unless the client renews them (ADR 27). */
+    private static final long UNCONFIRMED_NANOS = 90 * SECOND;
+
+    private static final Set<ChaosConsumerGroup> CANNOT_RENEW =
+            Set.of(ChaosConsumerGroup.OFFICIAL_ORDERED, ChaosConsumerGroup.NODE_ORDERED);
 
     private record Span(long fromNanos, long toNanos) {}
 
@@ -58,6 +66,7 @@ final class FifoExclusivityChecker {
     private final Map<Long, Long> ends = new HashMap<>();
     private final Map<Long, List<Span>> away = new HashMap<>();
     private final List<Span> faults = new ArrayList<>();
+    private final List<Long> electionNanos = new ArrayList<>();
     private long closedNanos = Long.MAX_VALUE;
 
     void begins(int group, long client, long id, long nowNanos) {
@@ -94,6 +103,10 @@ final class FifoExclusivityChecker {
     /** Records a period of leader or connection failure. Messages in flight during that period may be redelivered. */
     void faulty(long fromNanos, long toNanos) {
         faults.add(new Span(fromNanos, toNanos));
+    }
+
+    void leaderChanged(long earliestNanos) {
+        electionNanos.add(earliestNanos);
     }
 
     /** Records that consumers are shutting down. Later deliveries are not checked. */
@@ -154,10 +167,7 @@ final class FifoExclusivityChecker {
         return Math.min(work.toNanos, ends.getOrDefault(work.copy.client, Long.MAX_VALUE));
     }
 
-    /**
-     * Returns whether the broker was allowed to redeliver a message that a consumer was still processing. That requires
-     * a long suspension of the consumer, or a fault at the time of the first delivery.
-     */
+    /** Returns whether the broker was allowed to redeliver a message that a consumer was still processing. */
     private boolean mayRedeliver(ProcessingSpan work, long nowNanos) {
         boolean gone = away.getOrDefault(work.copy.client, List.of()).stream()
                 .anyMatch(span -> Math.min(span.toNanos, nowNanos) - span.fromNanos >= AWAY_NANOS
@@ -165,6 +175,11 @@ final class FifoExclusivityChecker {
                         && span.fromNanos < nowNanos);
         boolean wasOnItsWay =
                 faults.stream().anyMatch(span -> span.fromNanos <= work.fromNanos && work.fromNanos <= span.toNanos);
-        return gone || (wasOnItsWay && nowNanos - work.fromNanos >= AGAIN_NANOS);
+        boolean leaseShortened = CANNOT_RENEW.contains(ChaosConsumerGroup.values()[work.copy.group])
+                && electionNanos.stream()
+                        .anyMatch(election -> election >= work.fromNanos
+                                && election - work.fromNanos <= UNCONFIRMED_NANOS
+                                && nowNanos - election >= AGAIN_NANOS);
+        return gone || leaseShortened || (wasOnItsWay && nowNanos - work.fromNanos >= AGAIN_NANOS);
     }
 }

@@ -33,6 +33,7 @@ final class LeaderElectionMonitor implements AutoCloseable {
         long nanos = System.nanoTime();
         if (now > term) {
             term = now;
+            history.leaderChanged(polledNanos);
             history.faulty(polledNanos - ChaosRunExecutor.IN_FLIGHT_NANOS, nanos + ChaosRunExecutor.IN_FLIGHT_NANOS);
         }
         polledNanos = nanos;

@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -467,6 +468,29 @@ class ChaosHistoryCheckerTest {
 
         assertThat(good.history.anomalies().isEmpty()).isTrue();
         assertThat(bad.history.anomalies().count(GuaranteeViolation.AT_ONCE)).isPositive();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "OFFICIAL_ORDERED, 17, 48, 0",
+        "NODE_ORDERED, 99, 130, 0",
+        "ORDERED, 17, 48, 1",
+        "OFFICIAL_ORDERED, 5, 48, 1",
+        "OFFICIAL_ORDERED, 40, 48, 1",
+        "OFFICIAL_ORDERED, 101, 132, 1"
+    })
+    void aFailoverShortensOnlyRecentLeasesThatCannotBeRenewed(
+            ChaosConsumerGroup group, long electionSecond, long redeliverySecond, long violations) {
+        Story story = new Story().inTurn();
+        for (long millis : new long[] {10_000, redeliverySecond * 1000}) {
+            story.add(
+                    HistoryEvent.delivered(group, 0, 0, millis * MILLIS, millis).by(1));
+        }
+        story.history.leaderChanged(electionSecond * 1000 * MILLIS);
+
+        story.history.finish(GROUPS, true);
+
+        assertThat(story.history.anomalies().count(GuaranteeViolation.AT_ONCE)).isEqualTo(violations);
     }
 
     /** The consumer works on the first copy still when it is done with the second one. */
