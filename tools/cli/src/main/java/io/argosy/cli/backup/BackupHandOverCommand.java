@@ -31,10 +31,14 @@ import picocli.CommandLine.Option;
         name = "hand-over",
         description = {
             "Stops serving clients, and waits until everything that was acknowledged is in the backup.",
-            "It then prints the command that promotes the standby cluster without loss. The hand-over can be repeated."
+            "It then prints the command that promotes the standby cluster without loss. The hand-over can be repeated.",
+            BackupHandOverCommand.NOT_READY
         },
         footer = {"argosy backup hand-over --yes", "argosy backup hand-over --cancel"})
 final class BackupHandOverCommand extends MultiBrokerGroupCommand {
+
+    static final String NOT_READY = "The brokers report that they are not ready, so a load balancer disconnects them."
+            + " To repeat or cancel the hand-over then, pass --secret-file, and a name server or broker as --endpoints.";
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
     private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(2);
@@ -79,6 +83,9 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
             return;
         }
         requireAllReady(admin, each);
+        if (!admin.hasSecret()) {
+            common.note(NOT_READY);
+        }
         var unused = new ChangeBackup(Action.HAND_OVER).apply(admin, each);
         if (each.exitCode() != 0) {
             throw CommandFailure.failed("only some broker groups have stopped serving clients. " + NEXT);
