@@ -21,6 +21,7 @@ mkdir -p "$work/proc" "$work/dev"
 # inside COMMAND...: with the variables, the user and the folder that the image has, and with /proc and /dev, as in every container.
 # shellcheck disable=SC2016
 inside=(unshare --mount sh -c 'mount --bind /proc "$0/proc" && mount --bind /dev "$0/dev" && exec env -i LANG=C.UTF-8 PATH=/opt/argosy/bin:/opt/java/bin:/usr/bin:/bin \
+    AWS_EC2_METADATA_DISABLED=true AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test \
     XDG_CONFIG_HOME=/var/lib/argosy/.config ARGOSY_LOG_LEVEL=WARN ARGOSY_ENDPOINTS="$1" "$(command -v chroot)" --userspec=1000:1000 "$0" \
     /bin/sh -c "cd /var/lib/argosy && exec argosy \"\$@\"" "$@"' "$work" "127.0.0.1:$base_port")
 
@@ -32,4 +33,7 @@ until grep -q "Argosy is ready" "$work/log"; do
 done
 "${inside[@]}" produce hello -m "hello, world"
 "${inside[@]}" consume hello --group me --count 1
+# The cluster's port is no S3 server, so the request must fail, but only after the S3 client has been loaded.
+"${inside[@]}" backup verify --from s3://bucket --s3-endpoint "http://127.0.0.1:$base_port" >"$work/s3" 2>&1 || true
+grep -q "cannot list s3://bucket" "$work/s3" || { cat "$work/s3" >&2; echo "the S3 client does not load" >&2; exit 1; }
 echo "the image works"

@@ -235,7 +235,7 @@ lay_out_image() {
   only_linux "$root/opt/argosy/lib" -glibc
   # The available modules depend on the JDK. Native libraries are stripped only if binutils is installed.
   local modules=java.se module strip=--strip-java-debug-attributes
-  for module in jdk.httpserver jdk.unsupported jdk.crypto.ec jdk.management jdk.naming.dns jdk.random jdk.zipfs jdk.localedata; do
+  for module in jdk.httpserver jdk.unsupported jdk.crypto.ec jdk.management jdk.naming.dns jdk.net jdk.random jdk.zipfs jdk.localedata; do
     if "$jdk/bin/java" --list-modules | grep -q "^$module\(@\|$\)"; then modules=$modules,$module; fi
   done
   if command -v objcopy >/dev/null 2>&1; then strip=--strip-debug; fi

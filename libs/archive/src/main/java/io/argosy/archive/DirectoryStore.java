@@ -40,13 +40,24 @@ public final class DirectoryStore implements ObjectStore {
      */
     private static final Pattern KEY = Pattern.compile("([^./\\\\][^/\\\\]*(/|$))*");
 
+    /** Opens a file or directory for reading. */
+    interface Opener {
+        FileChannel open(Path path) throws IOException;
+    }
+
     private final Path root;
+    private final Opener opener;
     private final ObjectFileWriter writer = new ObjectFileWriter();
     private final AtomicBoolean incomingCleaned = new AtomicBoolean();
 
     /** Creates a store in a directory. The first write creates the directory if necessary. */
     public DirectoryStore(Path root) {
+        this(root, FileChannel::open);
+    }
+
+    DirectoryStore(Path root, Opener opener) {
         this.root = root.toAbsolutePath();
+        this.opener = opener;
     }
 
     @Override
@@ -78,7 +89,7 @@ public final class DirectoryStore implements ObjectStore {
 
     @Override
     public Optional<byte[]> get(String key, long position, int length) throws IOException {
-        try (FileChannel channel = FileChannel.open(pathOf(key))) {
+        try (FileChannel channel = open(pathOf(key))) {
             int available = (int) Math.min(length, Math.max(0, channel.size() - position));
             return Optional.of(LocalFiles.read(channel, position, available));
         } catch (NoSuchFileException e) {
@@ -128,6 +139,23 @@ public final class DirectoryStore implements ObjectStore {
     @Override
     public String toString() {
         return "file:" + root;
+    }
+
+    /**
+     * Opens a file that another machine may just have created. An NFS client remembers for up to a minute that a name
+     * is missing, unless the directory is opened in the meantime.
+     */
+    private FileChannel open(Path path) throws IOException {
+        try {
+            return opener.open(path);
+        } catch (NoSuchFileException e) {
+            Path parent = path.getParent();
+            if (parent == null || path.equals(root) || !LocalFiles.canOpenDirectories(parent)) {
+                throw e;
+            }
+            open(parent).close();
+            return opener.open(path);
+        }
     }
 
     private Path pathOf(String key) {

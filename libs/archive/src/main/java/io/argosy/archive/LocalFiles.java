@@ -50,9 +50,13 @@ final class LocalFiles {
         }
     }
 
-    /** Makes the names in a directory durable. Only POSIX file systems can open a directory for this. */
+    static boolean canOpenDirectories(Path path) {
+        return path.getFileSystem().supportedFileAttributeViews().contains("posix");
+    }
+
+    /** Makes the names in a directory durable, if the file system can open a directory. */
     static void syncDirectory(Path directory) throws IOException {
-        if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+        if (canOpenDirectories(directory)) {
             try (FileChannel channel = FileChannel.open(directory)) {
                 channel.force(true);
             }

@@ -4,10 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,6 +40,27 @@ class DirectoryStoreTest extends ObjectStoreContract {
         try (Stream<Path> files = Files.list(incoming)) {
             assertThat(files).containsExactly(inFlight);
         }
+    }
+
+    @Test
+    void readerFollowsAJournalAlthoughItsNfsClientRemembersMissingNames() throws IOException {
+        Set<Path> missing = new HashSet<>();
+        DirectoryStore nfs = new DirectoryStore(directory, path -> {
+            if (Files.notExists(path) || missing.stream().anyMatch(path::startsWith)) {
+                missing.add(path);
+                throw new NoSuchFileException(path.toString());
+            }
+            missing.removeIf(name -> path.equals(name.getParent()));
+            return FileChannel.open(path);
+        });
+        Archive reader = new Archive(nfs, ArchiveKeys.NONE, "g1");
+        assertThat(reader.timeline(SampleArchive.TIMELINE)).isEmpty();
+        SampleArchive writer = new SampleArchive(new DirectoryStore(directory), ArchiveKeys.NONE, "g1", directory);
+        Timeline timeline = reader.timeline(SampleArchive.TIMELINE).orElseThrow();
+
+        writer.append(5);
+
+        assertThat(timeline.refresh().last().index()).isEqualTo(5);
     }
 
     @ParameterizedTest

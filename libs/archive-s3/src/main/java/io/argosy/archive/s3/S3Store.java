@@ -14,6 +14,8 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
@@ -39,13 +41,17 @@ final class S3Store implements ObjectStore {
     private static final int CONFLICT = 409;
     private static final int PRECONDITION_FAILED = 412;
     private static final int RANGE_NOT_SATISFIABLE = 416;
+    private static final int NOT_IMPLEMENTED = 501;
 
     private final S3Location location;
     private final String createOnlyName;
     private final String createOnlyValue;
     private final S3Client client;
+    private final Consumer<String> warnings;
+    private final AtomicBoolean versioningReported = new AtomicBoolean();
 
-    S3Store(S3Location location, StoreOptions options) throws IOException {
+    S3Store(S3Location location, StoreOptions options, Consumer<String> warnings) throws IOException {
+        this.warnings = warnings;
         this.location = location;
         String[] header = options.s3CreateOnlyHeader().split(":", 2);
         this.createOnlyName = header[0];
@@ -78,7 +84,15 @@ final class S3Store implements ObjectStore {
                     || (statusOf(e) == CONFLICT && get(key, 0, 1).isPresent())) {
                 return false;
             }
-            throw failure("write", key, e);
+            IOException failure = failure("write", key, e);
+            if (statusOf(e) == NOT_IMPLEMENTED || hasCode(e, "NotImplemented")) {
+                throw new IOException(
+                        failure.getMessage() + ". If the store lacks the header " + createOnlyName
+                                + ", set backup.s3.createOnlyHeader, for example to 'x-oss-forbid-overwrite: true' for"
+                                + " Alibaba OSS or 'x-cos-forbid-overwrite: true' for Tencent COS",
+                        e);
+            }
+            throw failure;
         }
     }
 
@@ -145,7 +159,13 @@ final class S3Store implements ObjectStore {
     @Override
     public void delete(String key) throws IOException {
         try {
-            client.deleteObject(request -> request.bucket(location.bucket()).key(location.prefix() + key));
+            var response = client.deleteObject(
+                    request -> request.bucket(location.bucket()).key(location.prefix() + key));
+            if (Boolean.TRUE.equals(response.deleteMarker()) && !versioningReported.getAndSet(true)) {
+                warnings.accept(
+                        "the bucket of " + location + " has versioning, so expired backup objects stay in it"
+                                + " unless it has lifecycle rules for NoncurrentVersionExpiration and ExpiredObjectDeleteMarker");
+            }
         } catch (SdkException e) {
             if (!isNoSuchKey(e)) {
                 throw failure("delete", key, e);
@@ -228,10 +248,13 @@ final class S3Store implements ObjectStore {
      * proxy's error page has the same status.
      */
     private static boolean isNoSuchKey(SdkException failure) {
+        return statusOf(failure) == NOT_FOUND && hasCode(failure, "NoSuchKey");
+    }
+
+    private static boolean hasCode(SdkException failure, String code) {
         return failure instanceof AwsServiceException response
-                && response.statusCode() == NOT_FOUND
                 && response.awsErrorDetails() != null
-                && "NoSuchKey".equals(response.awsErrorDetails().errorCode());
+                && code.equals(response.awsErrorDetails().errorCode());
     }
 
     private IOException failure(String action, String key, SdkException cause) {

@@ -4,6 +4,7 @@ import io.argosy.archive.ObjectStore;
 import io.argosy.archive.ObjectStoreProvider;
 import io.argosy.archive.StoreOptions;
 import java.io.IOException;
+import org.slf4j.LoggerFactory;
 
 /** Opens {@code s3:} URLs. Loading this class does not load the AWS SDK. */
 public final class S3StoreProvider implements ObjectStoreProvider {
@@ -20,6 +21,6 @@ public final class S3StoreProvider implements ObjectStoreProvider {
 
     @Override
     public ObjectStore open(String url, StoreOptions options) throws IOException {
-        return new S3Store(S3Location.parse(url), options);
+        return new S3Store(S3Location.parse(url), options, LoggerFactory.getLogger(S3Store.class)::warn);
     }
 }

@@ -3,6 +3,8 @@ package io.argosy.archive.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.net.httpserver.HttpHandler;
+import com.sun.net.httpserver.HttpServer;
 import io.argosy.archive.Archive;
 import io.argosy.archive.ArchiveKeys;
 import io.argosy.archive.ObjectStore;
@@ -11,13 +13,18 @@ import io.argosy.archive.ObjectStores;
 import io.argosy.archive.StoreOptions;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.assertj.core.api.ThrowingConsumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -31,6 +38,7 @@ class S3StoreTest extends ObjectStoreContract {
     private static @Nullable S3ProxyServer server;
 
     private final String url = "s3://" + S3ProxyServer.BUCKET + "/test " + TESTS.incrementAndGet() + "/prod+eu";
+    private final List<String> warnings = new ArrayList<>();
     private final ObjectStore store;
 
     S3StoreTest() throws IOException {
@@ -90,9 +98,57 @@ class S3StoreTest extends ObjectStoreContract {
         }
     }
 
+    @Test
+    void unsupportedCreateOnlyHeaderNamesTheSetting() throws IOException {
+        byte[] error = "<Error><Code>NotImplemented</Code></Error>".getBytes(StandardCharsets.UTF_8);
+        withStub(
+                exchange -> {
+                    exchange.getRequestBody().readAllBytes();
+                    exchange.sendResponseHeaders(400, error.length);
+                    exchange.getResponseBody().write(error);
+                    exchange.close();
+                },
+                stub -> assertThatThrownBy(() -> stub.create("g/a", new byte[1]))
+                        .hasMessageContainingAll("NotImplemented", "backup.s3.createOnlyHeader"));
+    }
+
+    @Test
+    void versionedBucketIsReportedOnce() throws IOException {
+        withStub(
+                exchange -> {
+                    if (exchange.getRequestURI().getPath().endsWith("versioned")) {
+                        exchange.getResponseHeaders().add("x-amz-delete-marker", "true");
+                    }
+                    exchange.sendResponseHeaders(204, -1);
+                    exchange.close();
+                },
+                stub -> {
+                    stub.delete("g/plain");
+                    assertThat(warnings).isEmpty();
+                    stub.delete("g/versioned");
+                    stub.delete("g/versioned");
+                });
+
+        assertThat(warnings).singleElement().asString().contains("NoncurrentVersionExpiration");
+    }
+
+    private void withStub(HttpHandler handler, ThrowingConsumer<ObjectStore> test) throws IOException {
+        HttpServer stub = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        stub.createContext("/", handler);
+        stub.start();
+        try (ObjectStore stubbed =
+                open("http://127.0.0.1:" + stub.getAddress().getPort(), "If-None-Match: *", Duration.ofSeconds(60))) {
+            test.accept(stubbed);
+        } finally {
+            stub.stop(0);
+        }
+    }
+
     private ObjectStore open(String endpoint, String header, Duration timeout) throws IOException {
-        return ObjectStores.open(
-                url, new StoreOptions(Optional.of(endpoint), Optional.of(S3ProxyServer.REGION), true, header, timeout));
+        return new S3Store(
+                S3Location.parse(url),
+                new StoreOptions(Optional.of(endpoint), Optional.of(S3ProxyServer.REGION), true, header, timeout),
+                warnings::add);
     }
 
     private static S3ProxyServer server() {

@@ -8,8 +8,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.archive.ArchiveKeys;
+import io.argosy.archive.ObjectStore;
+import io.argosy.archive.ObjectStores;
+import io.argosy.archive.SampleArchive;
 import io.argosy.archive.s3.S3ProxyServer;
 import io.argosy.broker.leader.backup.BackupConfig;
+import io.argosy.cli.ArgosyMain;
 import io.argosy.cli.Run;
 import io.argosy.cli.backup.StoredMessages.Place;
 import io.argosy.client.ArgosyClient;
@@ -19,6 +24,7 @@ import io.argosy.wire.testing.Background;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.module.ModuleFinder;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,6 +36,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -161,6 +170,44 @@ class S3BackupTest {
             assertThat(verified.code()).as(verified.out()).isZero();
             assertThat(verified.json().at("/items/0/timelines").findValuesAsText("sealed"))
                     .containsExactly("true", "false");
+        }
+    }
+
+    @Test
+    @LongRun
+    void s3WorksWithTheJavaModulesOfTheImage() throws Exception {
+        Matcher listed = Pattern.compile("for module in (jdk\\..*); do")
+                .matcher(Files.readString(Path.of("../../scripts/package.sh")));
+        assertThat(listed.find()).isTrue();
+        String modules = Stream.of(listed.group(1).split(" "))
+                .filter(module -> ModuleFinder.ofSystem().find(module).isPresent())
+                .collect(Collectors.joining(",", "java.se,", ""));
+        try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
+                ObjectStore store = ObjectStores.open(URL, s3.options())) {
+            new SampleArchive(store, ArchiveKeys.NONE, "g1", root).append(5).checkpoint(5, 1);
+            Path output = root.resolve("output");
+            ProcessBuilder command = new ProcessBuilder(
+                    Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                    "-XX:TieredStopAtLevel=1",
+                    "--limit-modules=" + modules,
+                    "-cp",
+                    System.getProperty("java.class.path"),
+                    ArgosyMain.class.getName(),
+                    "backup",
+                    "verify",
+                    "--from=" + URL,
+                    "--s3-endpoint=" + s3.endpoint(),
+                    "--s3-path-style",
+                    "--read");
+            command.environment().putAll(s3.environment());
+            Process process = command.redirectErrorStream(true)
+                    .redirectOutput(output.toFile())
+                    .start();
+            try {
+                assertThat(process.waitFor()).as(Files.readString(output)).isZero();
+            } finally {
+                process.destroyForcibly();
+            }
         }
     }
 
