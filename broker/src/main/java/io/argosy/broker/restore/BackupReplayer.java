@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -352,13 +353,24 @@ final class BackupReplayer implements Closeable {
             requireCheckpoint(current);
             return current;
         }
-        return archive.open().timelines().stream()
+        List<Timeline> begun = archive.open().timelines().stream()
                 .filter(timeline -> timeline.head().createdMillis() <= toMillis)
+                .toList();
+        Optional<Timeline> containing = begun.stream()
                 .filter(timeline -> timeline.head().periods().stream()
                         .anyMatch(period -> period.from().timeMillis() <= toMillis
                                 && toMillis <= period.to().timeMillis()))
-                .max(Comparator.comparingLong(timeline -> timeline.head().createdMillis()))
-                .orElse(current);
+                .max(Comparator.comparingLong(timeline -> timeline.head().createdMillis()));
+        if (containing.isPresent() || begun.isEmpty()) {
+            return containing.orElse(current);
+        }
+        // The current timeline stands in for the one of that time only if it has inherited all of its entries.
+        // Otherwise the plan of the earlier one fails, and names the nearest restorable time.
+        Timeline earlier = begun.get(begun.size() - 1);
+        return current.planAt(toMillis).end().timeMillis()
+                        < earlier.head().last().timeMillis()
+                ? earlier
+                : current;
     }
 
     /** Names the newest restorable timeline if the current one has no checkpoint yet, as after a reset of the backup. */

@@ -540,6 +540,29 @@ final class PromoterTest {
     }
 
     @Test
+    void timeBetweenTwoTimelinesIsRejectedIfTheLaterOneLacksEntries() throws Exception {
+        restoreBetweenTimelinesThatForkAt(2);
+
+        assertRejected(standby(Optional.empty()), COPY, "restorable time is " + Instant.ofEpochMilli(MILLIS + 1_000));
+    }
+
+    @Test
+    void timeDuringAFailoverIsRestorable() throws Exception {
+        restoreBetweenTimelinesThatForkAt(3);
+
+        assertThat(standby(Optional.empty()).promote(COPY, OPERATOR).getEndIndex())
+                .isEqualTo(3);
+    }
+
+    private void restoreBetweenTimelinesThatForkAt(long forkIndex) throws IOException {
+        appendAt(MILLIS + 1_000);
+        archive.seal(FIRST, RESET);
+        primary = archive.fork(SECOND, PRIMARY, FIRST, forkIndex, MILLIS + 3_000);
+        appendAt(MILLIS + 3_000);
+        restoreTo = Optional.of(Instant.ofEpochMilli(MILLIS + 2_000));
+    }
+
+    @Test
     void theMajorityOfTheClocksDatesTheEntriesAndTheSeal() throws Exception {
         nowMillis += HOUR;
 
