@@ -432,6 +432,17 @@ class SavedMessagesTest {
 
         assertThat(leader.queues.trimIndex()).isEqualTo(index - 1);
         assertThat(retention.gate().closed().orElseThrow())
+                .contains("unreadable log entry")
+                .doesNotContain("quiet");
+        PreTrimCopier copier = leader.copier();
+        copier.copy(
+                index,
+                leader.reserves(LogCapacity.fixed(1 << 20), group -> false)
+                        .refresh()
+                        .backlogs(),
+                1 << 20,
+                upToIndex -> {});
+        assertThat(copier.problem().orElseThrow())
                 .contains("entry " + index, "topic quiet (queue 0, offsets below 1)", "argosy group seek");
 
         seek("g", 0, 1);
