@@ -76,12 +76,15 @@ final class FifoExclusivityChecker {
         open.computeIfAbsent(copy, first -> new ArrayDeque<>()).add(work);
     }
 
-    /** Records that a consumer is about to acknowledge or nack a message. */
+    /**
+     * Records that a consumer is about to acknowledge or nack a message. If the consumer holds several deliveries of the
+     * message, its events do not show which one ended. The newest is assumed, because it has replaced the others.
+     */
     void ends(int group, long client, long id, long nowNanos) {
         Delivery copy = new Delivery(group, client, id);
         Deque<ProcessingSpan> begun = open.get(copy);
         if (begun != null) {
-            begun.remove().toNanos = nowNanos;
+            begun.removeLast().toNanos = nowNanos;
             if (begun.isEmpty()) {
                 open.remove(copy);
             }
@@ -154,13 +157,7 @@ final class FifoExclusivityChecker {
      * {@code work}. If so, their processing times may overlap without violating FIFO order.
      */
     private boolean isSuperseded(ProcessingSpan work, ProcessingSpan next) {
-        boolean gaveWay = work.copy.id == next.copy.id && mayRedeliver(work, next.fromNanos);
-        if (gaveWay && work.copy.equals(next.copy)) {
-            // The same consumer received the message twice, and its events do not show which of the two deliveries it
-            // finished first. Assume the earlier end time.
-            next.toNanos = Math.min(next.toNanos, work.toNanos);
-        }
-        return gaveWay;
+        return work.copy.id == next.copy.id && mayRedeliver(work, next.fromNanos);
     }
 
     private long endNanos(ProcessingSpan work) {

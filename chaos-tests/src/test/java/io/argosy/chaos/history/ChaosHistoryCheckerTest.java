@@ -505,6 +505,20 @@ class ChaosHistoryCheckerTest {
         assertThat(story.history.anomalies().isEmpty()).isTrue();
     }
 
+    @Test
+    void aSecondCopyMayBeRetriedWhileTheSameConsumerProcessesTheFirst() {
+        Story story = new Story().inTurn().works(1, 0, 13_000).works(1, 0, 44_000);
+        story.add(HistoryEvent.failed(ChaosConsumerGroup.ORDERED, 0, 44_010 * MILLIS)
+                .by(1));
+        story.works(1, 0, 45_000).done(1, 0, 45_010);
+        story.works(1, 1, 45_300).done(1, 1, 45_310).done(1, 0, 53_000);
+        story.history.faulty(12_000 * MILLIS, 20_000 * MILLIS);
+
+        story.history.finish(GROUPS, true);
+
+        assertThat(story.history.anomalies().isEmpty()).isTrue();
+    }
+
     /** One message ended both of its consumers, or an operator moved it: the next one came after it. */
     @Test
     void aMessageGroupGoesOnAfterADeadLetter() {
