@@ -268,6 +268,10 @@ final class PromotionChecks {
         if (request.getExpectedMark().isEmpty()) {
             return passed("no mark is expected, so this promotion is not a planned hand-over");
         }
+        if (!request.getTakeOver()) {
+            return failed(
+                    "a planned hand-over needs --take-over, because the primary could still cancel it after --copy");
+        }
         if (backup.isEmpty()) {
             return failed(whyUnreadable());
         }
@@ -313,13 +317,19 @@ final class PromotionChecks {
             target.writeProbe(probe);
             try {
                 inspectAll(inspection.toBuilder().setProbe(probe.toString()).build());
-                return targetOwner(
-                        target, current, dependencies.archive().open().hasProbe(probe));
+                Archive source = dependencies.archive().open();
+                boolean sameStore = source.hasProbe(probe);
+                if (!sameStore) {
+                    // The seal is written to restore.from.
+                    source.writeProbe(probe);
+                    source.deleteProbe(probe);
+                }
+                return targetOwner(target, current, sameStore);
             } finally {
                 target.deleteProbe(probe);
             }
         } catch (IOException e) {
-            return failed("backup.url is unusable: " + BackupReplayer.reason(e) + copy);
+            return failed("a take-over must write to restore.from and backup.url: " + BackupReplayer.reason(e) + copy);
         }
     }
 

@@ -462,6 +462,7 @@ final class PromoterTest {
         store.setFaults((operation, key) -> key.contains("/log/") ? Fault.DROP_REQUEST : Fault.NONE);
         assertRejected(promoter, accepting(request, PromotionLoss.NEWER_ENTRIES), "before the mark");
         store.setFaults(FaultPolicy.NONE);
+        assertRejected(promoter, request.toBuilder().setTakeOver(false).build(), "needs --take-over");
 
         assertThat(promoter.promote(request, OPERATOR).getEndIndex()).isEqualTo(3);
         assertThatThrownBy(() -> promoter.promote(expecting(FIRST, 4), OPERATOR))
@@ -560,6 +561,15 @@ final class PromoterTest {
         primary = archive.fork(SECOND, PRIMARY, FIRST, forkIndex, MILLIS + 3_000);
         appendAt(MILLIS + 3_000);
         restoreTo = Optional.of(Instant.ofEpochMilli(MILLIS + 2_000));
+    }
+
+    @Test
+    void readOnlySourceFailsTheChecksOfATakeOverIntoAnotherStore() throws Exception {
+        backupStore = new InMemoryStore();
+        store.setFaults(
+                (operation, key) -> operation == InMemoryStore.Operation.CREATE ? Fault.DROP_REQUEST : Fault.NONE);
+
+        assertRejected(standby(Optional.empty()), TAKE_OVER, "store-owner", "must write to restore.from");
     }
 
     @Test

@@ -182,14 +182,16 @@ record RestoringGroup(String name, List<Replica> replicas) {
                                 .orElse(""));
     }
 
-    /** Returns a replica that is in one of the given restore states, preferring the states that are listed first, and
-     * then a replica whose version checks a promotion. */
+    /**
+     * Returns a replica that is in one of the given restore states, preferring the states that are listed first. A
+     * replica of a version that would promote without checks comes last.
+     */
     Optional<Replica> firstIn(RestoreState... states) {
         return List.of(states).stream()
-                .flatMap(state -> replicas.stream()
-                        .filter(replica -> replica.is(state))
-                        .sorted(Comparator.comparing(
-                                replica -> !replica.restore().orElseThrow().getChecksPromotion())))
+                .flatMap(state -> replicas.stream().filter(replica -> replica.is(state)))
+                .sorted(Comparator.comparing(replica -> replica.restore()
+                        .filter(restore -> restore.hasPromotion() || restore.getChecksPromotion())
+                        .isEmpty()))
                 .findFirst();
     }
 }
