@@ -41,6 +41,8 @@ final class BackupGuidesTest {
 
     private static final Pattern BODY = Pattern.compile("\"body\":\"([^\"]*)\"");
 
+    private static final Pattern MARK = Pattern.compile("--expect-mark \\S+");
+
     @TempDir
     private Path folder;
 
@@ -48,6 +50,9 @@ final class BackupGuidesTest {
 
     /** The time that replaces the example times of the pages. */
     private Instant restoreTime = Instant.EPOCH;
+
+    /** The option that the last hand-over printed, which replaces the placeholder of the pages. */
+    private String markOption = "--expect-mark MARK";
 
     @AfterEach
     void stopServers() throws IOException {
@@ -72,7 +77,12 @@ final class BackupGuidesTest {
         awaitUpload("mq1");
 
         machines.powerOff("mq");
-        follow(STANDBY, "Set up a standby");
+        follow(Page.section(STANDBY, "Set up a standby").subList(0, 1));
+        // The standby is stalled once the last upload is three minutes old.
+        repeat(
+                "dr1",
+                "argosy backup status --admin dr1:10913 || [ $? = 5 ]",
+                Pattern.compile("(?s)(:10913 +(following|stalled) +100 %.*){3}").asPredicate());
         follow(STANDBY, "Take over when the site is gone");
 
         assertThat(orders("dr1")).containsExactly("first", "last");
@@ -91,8 +101,10 @@ final class BackupGuidesTest {
 
         send("dr1", "at the second site");
         follow(STANDBY, "Return to the first site");
-        machines.run("dr1", "argosy backup hand-over --yes");
-        machines.run("mq1", "argosy backup promote --admin mq1:10913 --take-over --yes");
+        String printed = machines.run("dr1", "argosy backup hand-over --yes");
+        String promotion = printed.substring(printed.indexOf("argosy backup promote"));
+        assertThat(promotion).containsPattern(MARK);
+        machines.run("mq1", promotion.lines().findFirst().orElseThrow().replace("HOST:PORT", "mq1:10913"));
         assertThat(orders("mq1")).containsExactly("first", "last", "at the second site");
     }
 
@@ -192,6 +204,7 @@ final class BackupGuidesTest {
             boolean hasOutput = i + 1 < blocks.size() && blocks.get(i + 1).kind() == Page.Kind.OUTPUT;
             Predicate<String> expected = asShown(hasOutput ? blocks.get(i + 1).lines() : List.of());
             String script = block.text()
+                    .replace("--expect-mark MARK", markOption)
                     .replace("restore.to: 2027-01-15T14:05:00Z", "restore.to: " + restoreTime)
                     .replace("--restore-to 10m", "--restore-to " + restoreTime);
             boolean readOnly = block.lines().stream().allMatch(line -> line.matches("argosy \\w+ (status|list)\\b.*"));
@@ -235,6 +248,7 @@ final class BackupGuidesTest {
             throw new AssertionError("unexpected result of %s on %s: exit code %s, output:%n%s%s"
                     .formatted(where, machine, outcome.code(), outcome.out(), machines.logs()));
         }
+        MARK.matcher(outcome.out()).results().findFirst().ifPresent(mark -> markOption = mark.group());
     }
 
     private void awaitHealthy(String machine) {

@@ -200,21 +200,20 @@ public final class MetricCatalog {
             counter(
                     "argosy_group_deleted_unread_total",
                     "Messages deleted before the consumer group read them, because their retention period"
-                            + " ended or the log was full. Gaps that the consumer group has already passed are counted"
-                            + " from the start of the process. Investigate any increase",
+                            + " ended or the log was full. Investigate any increase",
                     "group",
                     "topic"),
             gauge(
                     "argosy_topic_at_risk",
                     "1 for a topic whose unread messages take at least 80% of its share of the reserve pool, while the"
-                            + " log is at least half full or the topic rejects sends at its reserve. Only the leader"
+                            + " log is at least half full or the topic has --when-full refuse. Only the leader"
                             + " reports 1. The label largest_topic is then the topic that takes the most space in the log",
                     "largest_topic",
                     "topic"),
             counter(
                     "argosy_topic_deleted_unread_total",
-                    "Messages deleted from queues that no consumer group had started to read, such as dead letters that"
-                            + " were never redriven. Counted from the start of the process",
+                    "Messages deleted while the topic had no consumer group, or from a dead-letter queue before its"
+                            + " first redrive",
                     "topic"),
             gauge(
                     "argosy_waiting_messages",
