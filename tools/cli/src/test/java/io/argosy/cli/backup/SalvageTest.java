@@ -13,6 +13,7 @@ import io.argosy.archive.ArchiveKeys;
 import io.argosy.archive.ObjectStore;
 import io.argosy.archive.ObjectStores;
 import io.argosy.broker.leader.backup.BackupConfig;
+import io.argosy.cli.groups.RemotingSocket;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.Compression;
@@ -30,7 +31,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -42,6 +45,7 @@ class SalvageTest {
 
     private static final Duration LONG = Duration.ofHours(1);
     private static final String LOST = "damaged-body";
+    private static final int REMOTING_PULL = 11;
 
     @TempDir
     private Path root;
@@ -202,6 +206,7 @@ class SalvageTest {
         assertThat(site.succeed("consume", "orders", "--group", group + "-filtered", "--tag", "tag", "--count", "2")
                         .out())
                 .contains("first", "last");
+        assertRemotingPullsPass(site, group + "-remoting");
         assertThat(site.succeed("message", "list", "orders", "-o", "json")
                         .json()
                         .get("items"))
@@ -210,5 +215,36 @@ class SalvageTest {
                         .json()
                         .get("items"))
                 .hasSize(2);
+    }
+
+    private static void assertRemotingPullsPass(Site site, String group) throws IOException {
+        Map<String, String> pull = new HashMap<>(Map.of(
+                "consumerGroup",
+                group,
+                "topic",
+                "orders",
+                "queueId",
+                "0",
+                "queueOffset",
+                "0",
+                "maxMsgNums",
+                "1",
+                "sysFlag",
+                "4",
+                "subscription",
+                "*"));
+        List<String> bodies = new ArrayList<>();
+        try (var socket =
+                new RemotingSocket(site.config(site.leader()).listen().client().toString())) {
+            await().untilAsserted(() -> {
+                RemotingSocket.Response response = socket.request(REMOTING_PULL, pull, "");
+                bodies.add(response.body());
+                pull.put(
+                        "queueOffset", response.fields().path("nextBeginOffset").asText(pull.get("queueOffset")));
+                assertThat(pull).as(response.toString()).containsEntry("queueOffset", "4");
+            });
+        }
+        assertThat(bodies).filteredOn(body -> !body.isEmpty()).hasSize(2);
+        assertThat(String.join("", bodies)).containsSubsequence("first", "last");
     }
 }
