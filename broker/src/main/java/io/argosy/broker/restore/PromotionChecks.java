@@ -14,6 +14,7 @@ import io.argosy.broker.restore.BackupReplayer.Replayed;
 import io.argosy.broker.restore.RestorePeers.Inspection;
 import io.argosy.broker.restore.RestorePeers.Peer;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.proto.v1.CheckResult;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.InspectStandbyRequest;
@@ -416,10 +417,14 @@ final class PromotionChecks {
         if (conflict.isPresent() || (!config.salvage() && lost.entries().isEmpty())) {
             return conflict.map(PromotionChecks::failed);
         }
+        String level = lost.entries().isEmpty()
+                ? ""
+                : "; the salvaged log needs feature level " + Feature.SALVAGE.level()
+                        + ", so a lower level is raised permanently";
         return Optional.of(
                 lost.queues().isEmpty()
-                        ? passed("the replayed entries lack no retained message")
-                        : loss(PromotionLoss.DAMAGED_MESSAGES, lost.describe(self)));
+                        ? passed("the replayed entries lack no retained message" + level)
+                        : loss(PromotionLoss.DAMAGED_MESSAGES, lost.describe(self) + level));
     }
 
     private PromotionCheck.Builder space() {

@@ -173,7 +173,11 @@ public final class ArchiveScrubber {
             return new Step(bytes, Optional.empty(), false);
         } catch (DamagedObjectException damage) {
             requireJournal();
-            return target.isLive.test(storedHead()) ? repair(target, damage) : new Step(bytes, Optional.empty(), false);
+            // A sealed timeline belongs to its successor, which may be reading the object.
+            JournalHead stored = storedHead();
+            return stored.seal().isEmpty() && target.isLive.test(stored)
+                    ? repair(target, damage)
+                    : new Step(bytes, Optional.empty(), false);
         }
     }
 

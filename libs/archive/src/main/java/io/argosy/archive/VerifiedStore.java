@@ -99,9 +99,22 @@ final class VerifiedStore {
         if (!Sha256.of(content).equals(ref.hash())) {
             return false;
         }
-        store.delete(ref.key());
-        store.create(ref.key(), Envelope.wrap(ref.key(), content, ref.hash(), keys.newest()));
-        read(ref);
+        try {
+            // The earlier read may have been wrong, or an earlier attempt may have succeeded.
+            read(ref);
+        } catch (DamagedObjectException damage) {
+            if (!damage.problem().equals(DamagedObjectException.MISSING)) {
+                // Keep the intact blocks unless the store accepts a write of this size. A leftover trial expires with
+                // the object.
+                String trial = ref.key() + "-0";
+                store.delete(trial);
+                store.create(trial, Envelope.wrap(trial, content, ref.hash(), keys.newest()));
+                store.delete(trial);
+                store.delete(ref.key());
+            }
+            store.create(ref.key(), Envelope.wrap(ref.key(), content, ref.hash(), keys.newest()));
+            read(ref);
+        }
         return true;
     }
 

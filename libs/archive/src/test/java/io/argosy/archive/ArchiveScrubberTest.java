@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.UUID;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -104,6 +105,33 @@ final class ArchiveScrubberTest {
                 : InMemoryStore.Fault.NONE);
 
         assertThat(finish(scrubber())).containsExactlyInAnyOrderElementsOf(chunks);
+    }
+
+    @Test
+    void damagedChunkStaysIfTheStoreIsFullOrSealed() throws IOException {
+        String chunk = keys(SampleArchive.CHILD + "/log/").get(0);
+        store.overwrite(chunk, new byte[1]);
+        store.setFaults((operation, key) -> operation == InMemoryStore.Operation.CREATE
+                ? InMemoryStore.Fault.DROP_REQUEST
+                : InMemoryStore.Fault.NONE);
+        assertThat(finish(scrubber())).containsExactly(chunk);
+
+        store.setFaults(InMemoryStore.FaultPolicy.NONE);
+        sample.archive.seal(SampleArchive.CHILD, new Seal(Seal.Reason.TAKE_OVER, new UUID(3, 3), NOW));
+        assertThat(finish(scrubber())).isEmpty();
+
+        assertThat(bytes(chunk)).hasSize(1);
+    }
+
+    @Test
+    void repairWhoseResponseWasLostIsNotRepeated() throws IOException {
+        String chunk = keys(SampleArchive.CHILD + "/log/").get(0);
+        store.delete(chunk);
+        store.setFaults((operation, key) -> operation == InMemoryStore.Operation.CREATE
+                ? InMemoryStore.Fault.DROP_RESPONSE
+                : InMemoryStore.Fault.NONE);
+
+        assertThat(finish(scrubber())).containsExactly("repaired " + chunk);
     }
 
     @Test
