@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -31,18 +32,25 @@ public final class Archive {
     private final VerifiedStore store;
     private final String group;
     private final String directory;
+    private final BiConsumer<TimelineOwner, Seal> sealListener;
     private final boolean salvages;
 
     /** Creates a view of a broker group's backup. The caller remains responsible for closing the store. */
     public Archive(ObjectStore store, ArchiveKeys keys, String group) {
-        this(new VerifiedStore(store, keys), group, false);
+        this(new VerifiedStore(store, keys), group, false, (owner, seal) -> {});
     }
 
-    private Archive(VerifiedStore store, String group, boolean salvages) {
+    private Archive(VerifiedStore store, String group, boolean salvages, BiConsumer<TimelineOwner, Seal> sealListener) {
         this.store = store;
         this.salvages = salvages;
         this.group = group;
         this.directory = escape(group) + "/";
+        this.sealListener = sealListener;
+    }
+
+    /** Returns a view that calls the listener whenever any of its operations reads a seal, on the reading thread. */
+    public Archive reportingSealsTo(BiConsumer<TimelineOwner, Seal> listener) {
+        return new Archive(store, group, salvages, listener);
     }
 
     /**
@@ -50,7 +58,7 @@ public final class Archive {
      * {@linkplain ArchivedEntry#isLost lost}. It can overlook a seal, so it must not be used for writing.
      */
     public Archive salvaging() {
-        return new Archive(store, group, true);
+        return new Archive(store, group, true, sealListener);
     }
 
     /** Returns the names of the broker groups that have a timeline in a store. */
@@ -407,7 +415,7 @@ public final class Archive {
     }
 
     private Journal journal(UUID id) {
-        return new Journal(store, new TimelineLayout(directory, id));
+        return new Journal(store, new TimelineLayout(directory, id), sealListener);
     }
 
     private String probeKey(UUID id) {

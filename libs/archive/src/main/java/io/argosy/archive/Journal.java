@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 
@@ -25,10 +26,12 @@ final class Journal {
 
     private final VerifiedStore store;
     private final TimelineLayout layout;
+    private final BiConsumer<TimelineOwner, Seal> sealListener;
 
-    Journal(VerifiedStore store, TimelineLayout layout) {
+    Journal(VerifiedStore store, TimelineLayout layout, BiConsumer<TimelineOwner, Seal> sealListener) {
         this.store = store;
         this.layout = layout;
+        this.sealListener = sealListener;
     }
 
     VerifiedStore store() {
@@ -40,7 +43,7 @@ final class Journal {
     }
 
     Journal of(JournalSection section) {
-        return new Journal(store, layout.sibling(section.timeline()));
+        return new Journal(store, layout.sibling(section.timeline()), sealListener);
     }
 
     /** Creates a record, or returns false if its number is taken. */
@@ -94,9 +97,14 @@ final class Journal {
     Optional<JournalRecord> find(long number) throws IOException {
         String key = layout.record(number);
         Optional<ByteBuffer> content = store.find(key);
-        return content.isEmpty()
-                ? Optional.empty()
-                : Optional.of(FieldReader.decode(key, content.get(), JournalRecord::decode));
+        if (content.isEmpty()) {
+            return Optional.empty();
+        }
+        JournalRecord record = FieldReader.decode(key, content.get(), JournalRecord::decode);
+        record.catalog()
+                .ifPresent(catalog -> catalog.seal()
+                        .ifPresent(seal -> sealListener.accept(catalog.origin().owner(), seal)));
+        return Optional.of(record);
     }
 
     JournalRecord read(long number) throws IOException {

@@ -163,7 +163,7 @@ final class ArchiveSession {
      * the I/O executor, and returns the step that the event loop must run next.
      */
     private Runnable resumeOrBegin() throws IOException {
-        Archive archive = context.environment.archive().open();
+        Archive archive = context.dependencies.openArchive();
         BackupTimeline timeline = initial.timeline().orElseThrow();
         TimelineOwner owner = new TimelineOwner(timeline.groupUuid(), timeline.recoveryEpoch());
         Optional<JournalWriter> resumed;
@@ -184,7 +184,6 @@ final class ArchiveSession {
         JournalWriter writer;
         if (resumed.isPresent()) {
             writer = resumed.get();
-            fenceIfTakenOver(writer.head());
         } else if (inheritedIndex > 0) {
             writer = archive.fork(
                     timeline.id(), owner, initial.parent().orElseThrow().timeline(), inheritedIndex, context.millis());
@@ -230,11 +229,6 @@ final class ArchiveSession {
         }
     }
 
-    /** Callable from any thread. */
-    private void fenceIfTakenOver(JournalHead head) {
-        StoreOwners.fenceIfTakenOver(head, context.dependencies.fence());
-    }
-
     private static boolean isFenced(JournalHead head) {
         return head.seal().filter(seal -> seal.reason() != Seal.Reason.RESET).isPresent();
     }
@@ -252,8 +246,7 @@ final class ArchiveSession {
                     "read the journal",
                     () -> {
                         try {
-                            fenceIfTakenOver(writer.refresh());
-                            return isFenced(writer.head());
+                            return isFenced(writer.refresh());
                         } catch (ExpiredTimelineException e) {
                             return true;
                         }
@@ -449,7 +442,6 @@ final class ArchiveSession {
                         // If an earlier, failed request has loaded journal records that this session has not checked
                         // yet, report a conflict instead of running the request.
                         CommitResult result = writer.head().number() == number ? request.call() : CommitResult.CONFLICT;
-                        fenceIfTakenOver(writer.head());
                         return () -> committed(writer, result, done);
                     } catch (ExpiredTimelineException e) {
                         return this::sealed;

@@ -1,5 +1,7 @@
 package io.argosy.broker.leader.backup;
 
+import io.argosy.archive.Archive;
+import io.argosy.archive.Seal;
 import io.argosy.broker.leader.backup.SessionContext.AppliedEnd;
 import io.argosy.broker.leader.core.BackupFence;
 import io.argosy.broker.leader.core.CommandProposer;
@@ -11,6 +13,7 @@ import io.argosy.broker.state.backup.BackupState;
 import io.argosy.proto.v1.BackupInfo;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftNode;
+import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -48,7 +51,18 @@ public final class Archiver implements AutoCloseable {
             BackupEnvironment environment,
             InstantSource clock,
             BooleanSupplier clockChecked,
-            LongSupplier nanoClock) {}
+            LongSupplier nanoClock) {
+
+        /** Opens the backup, such that any read of the seal of a take-over closes the fence at once. May block. */
+        Archive openArchive() throws IOException {
+            return environment.archive().open().reportingSealsTo((owner, seal) -> {
+                if (seal.reason() == Seal.Reason.TAKE_OVER
+                        && raft.status().groupUuid().equals(Optional.of(owner.groupUuid()))) {
+                    fence.closeForTakeOver();
+                }
+            });
+        }
+    }
 
     /**
      * Identifies one uninterrupted run (session) of the backup on the leader. When either value changes, the running

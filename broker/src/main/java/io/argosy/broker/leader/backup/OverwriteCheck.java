@@ -29,7 +29,7 @@ final class OverwriteCheck {
             slot.run(
                     "use the store",
                     () -> {
-                        Archive archive = context.environment.archive().open();
+                        Archive archive = context.dependencies.openArchive();
                         archive.writeProbe(timeline);
                         archive.deleteProbe(timeline);
                         return context.nanos();

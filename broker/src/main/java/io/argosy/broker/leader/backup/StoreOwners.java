@@ -5,7 +5,6 @@ import io.argosy.archive.ArchiveException;
 import io.argosy.archive.JournalHead;
 import io.argosy.archive.MissingKeyException;
 import io.argosy.archive.Seal;
-import io.argosy.broker.leader.core.BackupFence;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,15 +19,14 @@ import java.util.UUID;
  */
 record StoreOwners(List<JournalHead> own, List<JournalHead> others, List<ArchiveException> unreadable) {
 
-    /** Reads all timelines, and closes the fence if one of its own was taken over. Blocks on the store. */
-    static StoreOwners read(Archive archive, UUID groupUuid, BackupFence fence) throws IOException {
+    /** Reads all timelines. Blocks on the store. */
+    static StoreOwners read(Archive archive, UUID groupUuid) throws IOException {
         StoreOwners owners = new StoreOwners(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
         for (UUID id : archive.timelineIds()) {
             try {
                 archive.timeline(id).ifPresent(timeline -> {
                     JournalHead head = timeline.head();
                     if (head.owner().groupUuid().equals(groupUuid)) {
-                        fenceIfTakenOver(head, fence);
                         owners.own.add(head);
                     } else {
                         owners.others.add(head);
@@ -39,13 +37,6 @@ record StoreOwners(List<JournalHead> own, List<JournalHead> others, List<Archive
             }
         }
         return owners;
-    }
-
-    /** Must follow every read of one of this broker group's timelines, so that no client is served after the seal. */
-    static void fenceIfTakenOver(JournalHead own, BackupFence fence) {
-        if (isTakenOver(own)) {
-            fence.closeForTakeOver();
-        }
     }
 
     static boolean isTakenOver(JournalHead head) {

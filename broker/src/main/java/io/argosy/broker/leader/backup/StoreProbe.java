@@ -39,13 +39,13 @@ public final class StoreProbe {
             UUID groupUuid, Function<UUID, CompletableFuture<Optional<String>>> others) {
         UUID probe = environment.ids().get();
         return attempt(() -> {
-                    Archive archive = environment.archive().open();
+                    Archive archive = dependencies.openArchive();
                     archive.writeProbe(probe);
                     return otherTimeline(archive, groupUuid);
                 })
                 .thenCompose(own -> own.isPresent() ? CompletableFuture.completedFuture(own) : others.apply(probe))
                 .thenCompose(problem -> attempt(() -> {
-                            environment.archive().open().deleteProbe(probe);
+                            dependencies.openArchive().deleteProbe(probe);
                             return Optional.empty();
                         })
                         .thenApply(deletion -> problem.or(() -> deletion)));
@@ -56,7 +56,7 @@ public final class StoreProbe {
      * could then not tell which backup to use.
      */
     private Optional<String> otherTimeline(Archive archive, UUID groupUuid) throws IOException {
-        StoreOwners owners = StoreOwners.read(archive, groupUuid, dependencies.fence());
+        StoreOwners owners = StoreOwners.read(archive, groupUuid);
         if (!owners.unreadable().isEmpty()) {
             return Optional.of(
                     "a timeline is unreadable. " + owners.unreadable().get(0).getMessage()
@@ -73,7 +73,7 @@ public final class StoreProbe {
      */
     CompletableFuture<Optional<String>> withdrawMark(BackupState state) {
         return attempt(() -> {
-            Archive archive = environment.archive().open();
+            Archive archive = dependencies.openArchive();
             Optional<Timeline> timeline = state.timeline().isEmpty()
                     ? Optional.empty()
                     : archive.timeline(state.timeline().get().id());
@@ -86,7 +86,6 @@ public final class StoreProbe {
                 head = archive.withdrawHandOverMark(
                         head.timeline(), dependencies.clock().millis());
             }
-            StoreOwners.fenceIfTakenOver(head, dependencies.fence());
             return head.seal().map(seal -> "that timeline is sealed");
         });
     }
@@ -97,7 +96,7 @@ public final class StoreProbe {
      */
     public CompletableFuture<Optional<String>> follow(UUID leaderProbe) {
         return attempt(() -> {
-            Archive archive = environment.archive().open();
+            Archive archive = dependencies.openArchive();
             if (!archive.hasProbe(leaderProbe)) {
                 return Optional.of("the object that the leader wrote is not in "
                         + environment.config().url().orElse("its store")

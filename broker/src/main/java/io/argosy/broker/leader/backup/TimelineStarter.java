@@ -98,7 +98,7 @@ final class TimelineStarter {
 
     /** Runs on the I/O executor. */
     StoreOwners readOwners() throws IOException {
-        return StoreOwners.read(context.environment.archive().open(), groupUuid, context.dependencies.fence());
+        return StoreOwners.read(context.dependencies.openArchive(), groupUuid);
     }
 
     /** Returns the timelines that this broker group has written. Runs on the I/O executor. */
@@ -114,14 +114,13 @@ final class TimelineStarter {
      * run next.
      */
     private Runnable sealAll(List<JournalHead> earlier) throws IOException {
-        Archive archive = context.environment.archive().open();
+        Archive archive = context.dependencies.openArchive();
         boolean recovered = state.timeline().isPresent();
         Seal seal = new Seal(recovered ? Seal.Reason.RECOVERY : Seal.Reason.RESET, groupUuid, context.millis());
         for (JournalHead head : earlier) {
             // A timeline accepts one seal only. Either this seal makes a simultaneous take-over fail, or the take-over
             // came first and fences this broker group.
             if (StoreOwners.isTakenOver(head.seal().isPresent() ? head : archive.seal(head.timeline(), seal))) {
-                context.dependencies.fence().closeForTakeOver();
                 return takenOver;
             }
         }

@@ -148,6 +148,30 @@ final class ArchiverTest {
     }
 
     @Test
+    void sealThatOnlyTheExpiryReadsClosesTheFenceAtOnce() throws IOException {
+        ArchivingReplica replica = archiving();
+        UUID timeline = timelineOf(replica).id();
+        // Only the search for expired timelines lists the broker group's directory. No task starts after it.
+        store.setFaults((operation, key) -> {
+            if (key.equals("g1/")) {
+                replica.stalled = true;
+                try {
+                    archive.seal(timeline, new Seal(Seal.Reason.TAKE_OVER, new UUID(7, 7), replica.millis()));
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            }
+            return Fault.NONE;
+        });
+
+        replica.skip(Duration.ofHours(2));
+        replica.run(Duration.ofMinutes(1));
+
+        assertThat(replica.stalled).isTrue();
+        assertThat(replica.status().getState()).isEqualTo(State.TAKEN_OVER);
+    }
+
+    @Test
     void idleGroupWritesOneJournalRecordAMinute() throws IOException {
         ArchivingReplica replica = archiving();
         long before = timelineOf(replica).head().number();
