@@ -48,7 +48,7 @@ public abstract class LoneRaft implements RaftNode {
         return new RaftStatus(
                 SELF,
                 STORE,
-                Optional.of(GROUP),
+                Optional.of(membership.map(Membership::groupUuid).orElse(GROUP)),
                 membership,
                 false,
                 leading ? RaftRole.LEADER : RaftRole.FOLLOWER,

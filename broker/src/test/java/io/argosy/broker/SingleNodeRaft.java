@@ -116,6 +116,11 @@ public final class SingleNodeRaft extends LoneRaft {
         term++;
     }
 
+    public synchronized void leadInTerm(long newTerm) {
+        leading = true;
+        term = newTerm;
+    }
+
     /** Starts a new term as the leader, with an entry of the previous leader that is applied only by {@link #release}. */
     public synchronized void takeOverWith(ByteBuffer payload) {
         lead(true);

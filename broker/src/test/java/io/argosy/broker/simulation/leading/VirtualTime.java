@@ -3,7 +3,7 @@ package io.argosy.broker.simulation.leading;
 import java.util.PriorityQueue;
 
 /** Events in the order of their time; at the same moment in the order in which they were scheduled. */
-final class VirtualTime {
+public final class VirtualTime {
 
     static final long MILLI = 1_000_000;
     static final long SECOND = 1_000 * MILLI;
@@ -20,11 +20,11 @@ final class VirtualTime {
     private long scheduled;
     private long executed;
 
-    long nanos() {
+    public long nanos() {
         return nowNanos;
     }
 
-    long millis() {
+    public long millis() {
         return nowNanos / MILLI;
     }
 
@@ -32,12 +32,12 @@ final class VirtualTime {
         return executed;
     }
 
-    void after(long delayNanos, Runnable action) {
+    public void after(long delayNanos, Runnable action) {
         events.add(new Event(nowNanos + Math.max(0, delayNanos), scheduled++, action));
     }
 
     /** Runs everything that is due until then. */
-    void runUntil(long untilNanos) {
+    public void runUntil(long untilNanos) {
         while (!events.isEmpty() && events.peek().atNanos <= untilNanos) {
             Event next = events.remove();
             nowNanos = next.atNanos;

@@ -1,0 +1,27 @@
+package io.argosy.broker.simulation.operators;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** The messages that one broker group has acknowledged or was restored with, and whether it may acknowledge more. */
+final class History {
+    /** @param millis when the message was sent, by the majority of its site's clocks */
+    record Message(int id, long index, long offset, long millis) {}
+
+    final List<Message> messages = new ArrayList<>();
+
+    /** The last log entry that retention has deleted. */
+    long trimIndex;
+
+    boolean hasReadSeal;
+
+    /** Whether another broker group was promoted with a hand-over mark of this one. */
+    boolean handedOver;
+
+    /** @param sentAfterSeal whether the send began after the broker group had read the seal */
+    void acknowledged(Message message, boolean sentAfterSeal) {
+        Rule.ONE_PRIMARY.require(!sentAfterSeal, () -> "acknowledged after the seal was read: " + message);
+        Rule.ONE_PRIMARY.require(!handedOver, () -> "acknowledged after a planned hand-over: " + message);
+        messages.add(message);
+    }
+}

@@ -1,0 +1,104 @@
+package io.argosy.broker.simulation.operators;
+
+import io.argosy.broker.restore.PromotionLoss;
+import io.argosy.broker.restore.PromotionReports;
+import io.argosy.broker.simulation.operators.History.Message;
+import io.argosy.proto.v1.PromoteStandbyRequest;
+import io.argosy.proto.v1.Promotion;
+import io.argosy.proto.v1.PromotionReport;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** Checks {@link Rule#NO_SILENT_LOSS} for one promotion. Create it before the command starts. */
+final class LossChecker {
+    private static final Pattern OFFSETS = Pattern.compile("offsets? (\\d+)(?: to (\\d+))?");
+
+    private final Simulation simulation;
+    private final Standby.Settings settings;
+    private final ObservedStore store;
+    private final PromoteStandbyRequest request;
+    private final Optional<Primary.Mark> mark;
+    private final long toMillis;
+
+    /** The broker group whose messages the operator expects. The standby may have replayed another one. */
+    private final Optional<History> expected;
+
+    private final long uploadedAtStart;
+
+    LossChecker(
+            Simulation simulation,
+            Standby.Settings settings,
+            PromoteStandbyRequest request,
+            Optional<Primary.Mark> mark) {
+        this.simulation = simulation;
+        this.settings = settings;
+        this.store = settings.from();
+        this.request = request;
+        this.mark = mark;
+        this.toMillis = settings.to().map(Instant::toEpochMilli).orElse(Long.MAX_VALUE);
+        // If the sites have disagreed about the time, a time does not identify a broker group.
+        this.expected = mark.map(Primary.Mark::author)
+                .or(() ->
+                        settings.to().isPresent() && simulation.misdated ? Optional.empty() : store.writerAt(toMillis));
+        this.uploadedAtStart = expected.map(store::uploadedIndex).orElse(0L);
+    }
+
+    /** Compares the promoted broker group with the acknowledged messages, and starts its history with those it has. */
+    void check(PromotionReport printed, Promotion promotion, Primary promoted) {
+        History replayed = store.writerOf(promotion.getTimeline());
+        replayed.messages.stream().filter(promoted::stores).forEach(promoted.history.messages::add);
+        History original = expected.orElse(replayed);
+        for (Message message : original.messages) {
+            if (!promoted.history.messages.contains(message)) {
+                Optional<Outcome> reason = whyMissing(message, original, printed);
+                Rule.NO_SILENT_LOSS.require(
+                        reason.isPresent(),
+                        () -> message + " is missing"
+                                + mark.filter(given -> !given.store().equals(store))
+                                        .map(given -> ", because the hand-over went to another store")
+                                        .orElse(""));
+                reason.ifPresent(simulation::reached);
+            }
+        }
+        Rule.NO_SILENT_LOSS.require(
+                !settings.smallDisk() || isAnnounced(printed, PromotionLoss.OLDEST_MESSAGES),
+                () -> "the restored log fills a disk, so retention deletes messages");
+    }
+
+    private Optional<Outcome> whyMissing(Message message, History original, PromotionReport printed) {
+        History announced = store.writerOf(printed.getTimeline());
+        boolean inAnnounced = announced.messages.contains(message);
+        if (message.index() <= original.trimIndex || (inAnnounced && message.index() <= announced.trimIndex)) {
+            return Optional.of(Outcome.LOST_BY_RETENTION);
+        }
+        if (inAnnounced && message.index() <= printed.getEndIndex()) {
+            return listsOffset(printed, message.offset()) ? Optional.of(Outcome.LOST_IN_SALVAGE) : Optional.empty();
+        }
+        if (mark.isPresent()) {
+            return Optional.empty();
+        }
+        if (isAnnounced(printed, PromotionLoss.NEWER_ENTRIES)) {
+            return Optional.of(Outcome.LOST_AS_ACCEPTED);
+        }
+
+        if (message.millis() > toMillis) {
+            return Optional.of(Outcome.LOST_AFTER_RESTORE_TIME);
+        }
+        // A copy does not stop the uploads, so it may lack those that arrive while the command runs.
+        long uploadedIndex =
+                request.getTakeOver() || expected.isEmpty() ? store.uploadedIndex(original) : uploadedAtStart;
+        return message.index() > uploadedIndex ? Optional.of(Outcome.LOST_WITHOUT_UPLOAD) : Optional.empty();
+    }
+
+    private static boolean listsOffset(PromotionReport printed, long offset) {
+        return OFFSETS.matcher(PromotionReports.announcements(printed).toString())
+                .results()
+                .anyMatch(range -> Long.parseLong(range.group(1)) <= offset
+                        && offset <= Long.parseLong(range.group(range.group(2) == null ? 1 : 2)));
+    }
+
+    private static boolean isAnnounced(PromotionReport printed, PromotionLoss loss) {
+        return PromotionReports.announcements(printed).stream().anyMatch(line -> line.contains(loss.label()));
+    }
+}

@@ -1,0 +1,178 @@
+package io.argosy.broker.simulation.operators;
+
+import io.argosy.archive.Archive;
+import io.argosy.archive.ArchiveKeys;
+import io.argosy.archive.InMemoryStore;
+import io.argosy.archive.ObjectContent;
+import io.argosy.archive.ObjectStore;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** An object store that records uploads and seals from the requests that it receives, without the archive's readers. */
+final class ObservedStore {
+    private static final String JOURNAL = "/journal/";
+    private static final Pattern CHUNK_KEY = Pattern.compile("/log/\\d{19}-(\\d{19})-");
+
+    private final Simulation simulation;
+    private final String url;
+    private final InMemoryStore objects = new InMemoryStore();
+    private final Map<String, History> writerOfTimeline = new HashMap<>();
+    private final NavigableMap<Long, History> writerSinceMillis = new TreeMap<>();
+    private final Map<History, Long> uploadedIndexes = new HashMap<>();
+    private final Set<String> sealKeys = new HashSet<>();
+    private final Set<String> damagedKeys = new HashSet<>();
+
+    ObservedStore(Simulation simulation) {
+        this.simulation = simulation;
+        this.url = "file:/store-" + simulation.nextNumber();
+    }
+
+    String url() {
+        return url;
+    }
+
+    History writerOf(String timeline) {
+        return Objects.requireNonNull(writerOfTimeline.get(timeline));
+    }
+
+    /** Returns the broker group that had most recently begun a timeline at the given time. */
+    Optional<History> writerAt(long millis) {
+        return Optional.ofNullable(writerSinceMillis.floorEntry(millis)).map(Map.Entry::getValue);
+    }
+
+    /** Returns the highest log index of the broker group that a journal record has listed. */
+    long uploadedIndex(History writer) {
+        return uploadedIndexes.getOrDefault(writer, 0L);
+    }
+
+    int seals() {
+        return sealKeys.size();
+    }
+
+    boolean isIntact() {
+        return damagedKeys.isEmpty();
+    }
+
+    /** Deletes an object or changes one of its bytes. */
+    void damage() {
+        String kind = simulation.pick(List.of("/log/", "/log/", JOURNAL, "/users/", "/state/", "/manifest/", "/head/"));
+        List<String> keys =
+                objects.keys().stream().filter(key -> key.contains(kind)).toList();
+        if (keys.isEmpty()) {
+            return;
+        }
+        String key = simulation.oneIn(3) ? keys.get(keys.size() - 1) : simulation.pick(keys);
+        damagedKeys.add(key);
+        try {
+            if (simulation.oneIn(2)) {
+                simulation.log(url + " loses " + key);
+                objects.delete(key);
+            } else {
+                simulation.log(url + " corrupts " + key);
+                byte[] bytes = objects.get(key, 0, ObjectStore.OBJECT_BYTES_MAX).orElseThrow();
+                bytes[simulation.random.nextInt(bytes.length)]++;
+                objects.overwrite(key, bytes);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    Archive openForStandby(StoreNetwork network) {
+        return new Archive(new Client(network, Optional.empty(), () -> {}), ArchiveKeys.NONE, Simulation.GROUP);
+    }
+
+    /** @param sealRead runs when the primary downloads an intact seal that a standby wrote in one of its timelines */
+    Archive openForPrimary(StoreNetwork network, History history, Runnable sealRead) {
+        return new Archive(new Client(network, Optional.of(history), sealRead), ArchiveKeys.NONE, Simulation.GROUP);
+    }
+
+    private static String timelineOf(String journalKey) {
+        return journalKey.substring(journalKey.indexOf('/') + 1, journalKey.indexOf(JOURNAL));
+    }
+
+    private final class Client implements ObjectStore {
+        private final StoreNetwork network;
+        private final Optional<History> primary;
+        private final Runnable sealRead;
+
+        Client(StoreNetwork network, Optional<History> primary, Runnable sealRead) {
+            this.network = network;
+            this.primary = primary;
+            this.sealRead = sealRead;
+        }
+
+        @Override
+        public boolean create(String key, ObjectContent content) throws IOException {
+            boolean journal = key.contains(JOURNAL);
+            network.transmit(journal);
+            byte[] bytes = content.open().readNBytes(content.sizeBytes());
+            boolean created = objects.create(key, bytes);
+            if (created && journal) {
+                recordWritten(key, bytes);
+            }
+            network.transmit(journal);
+            return created;
+        }
+
+        private void recordWritten(String key, byte[] content) {
+            if (primary.isEmpty()) {
+                simulation.log(url + " is sealed by " + key);
+                sealKeys.add(key);
+                return;
+            }
+            if (writerOfTimeline.putIfAbsent(timelineOf(key), primary.get()) == null) {
+                simulation.log(url + " has the new timeline " + timelineOf(key));
+                writerSinceMillis.put(simulation.millis(), primary.get());
+            }
+            Matcher chunks = CHUNK_KEY.matcher(new String(content, StandardCharsets.ISO_8859_1));
+            while (chunks.find()) {
+                uploadedIndexes.merge(primary.get(), Long.parseLong(chunks.group(1)), Math::max);
+            }
+        }
+
+        @Override
+        public Optional<byte[]> get(String key, long position, int length) throws IOException {
+            network.transmit(false);
+            Optional<byte[]> bytes = objects.get(key, position, length);
+            if (bytes.isPresent()
+                    && bytes.get().length < length
+                    && sealKeys.contains(key)
+                    && !damagedKeys.contains(key)
+                    && primary.equals(Optional.of(writerOf(timelineOf(key))))) {
+                sealRead.run();
+            }
+            return bytes;
+        }
+
+        @Override
+        public List<ListedObject> list(String directory, String afterKey, int limit) throws IOException {
+            network.transmit(false);
+            return objects.list(directory, afterKey, limit);
+        }
+
+        @Override
+        public List<String> listDirectories(String directory) throws IOException {
+            network.transmit(false);
+            return objects.listDirectories(directory);
+        }
+
+        @Override
+        public void delete(String key) throws IOException {
+            network.transmit(false);
+            objects.delete(key);
+        }
+    }
+}

@@ -1,0 +1,233 @@
+package io.argosy.broker.simulation.operators;
+
+import io.argosy.broker.state.command.ConfigureBackup.Action;
+import io.argosy.proto.v1.BackupInfo;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+
+/** Runs a random sequence of commands, mistakes and faults on two sites, while clients send to both. */
+final class Operator {
+    private static final int STEPS = 8;
+    private static final List<Long> SKEWS_MILLIS = List.of(3_600_000L, 3_600_000L, -3_600_000L, 30_000L, -30_000L);
+
+    private final Simulation simulation;
+    private final List<Site> sites;
+    private final List<ObservedStore> stores = new ArrayList<>();
+    private final List<Instant> pastTimes = new ArrayList<>();
+
+    /** The mark that the last hand-over has printed, which may be outdated. */
+    private Optional<Primary.Mark> lastMark = Optional.empty();
+
+    Operator(Simulation simulation) {
+        this.simulation = simulation;
+        this.sites = List.of(new Site(simulation, "east"), new Site(simulation, "west"));
+    }
+
+    void run() {
+        Site first = sites.get(0);
+        Primary primary = first.run(Primary.bootstrap(first));
+        try {
+            primary.send();
+            primary.change(Action.ENABLE);
+            simulation.await(Duration.ofSeconds(3), () -> primary.is(BackupInfo.State.ARCHIVING));
+            sites.stream()
+                    .filter(site -> site.skewMillis.length > 1 && simulation.oneIn(2))
+                    .forEach(this::changeClocks);
+            for (int step = 0; step < STEPS; step++) {
+                runClientsAndStandbys();
+                step();
+            }
+            runClientsAndStandbys();
+        } finally {
+            sites.forEach(Site::stop);
+            primary.deleteCheckpointFiles();
+        }
+    }
+
+    private List<Primary> primaries() {
+        return sites.stream().flatMap(site -> site.primary().stream()).toList();
+    }
+
+    private Site otherThan(Site site) {
+        return sites.get(1 - sites.indexOf(site));
+    }
+
+    private void runClientsAndStandbys() {
+        primaries().forEach(Primary::send);
+        simulation.pass(simulation.random.nextInt(simulation.oneIn(3) ? 100 : 3000));
+        for (Primary primary : primaries()) {
+            primary.send();
+            pastTimes.add(Instant.ofEpochMilli(primary.site.majorityMillis()));
+            if (!stores.contains(primary.store)) {
+                stores.add(primary.store);
+            }
+        }
+        for (Site site : sites) {
+            site.standby().ifPresent(Standby::replayPartly);
+            if (site.network.down && simulation.oneIn(3)) {
+                site.log("reaches the stores again");
+                site.network.down = false;
+            }
+        }
+    }
+
+    private void step() {
+        List<Primary> serving = primaries().stream()
+                .filter(each -> !each.is(BackupInfo.State.TAKEN_OVER))
+                .toList();
+        Site site = serving.isEmpty() || simulation.oneIn(6) ? simulation.pick(sites) : simulation.pick(serving).site;
+        Site other = otherThan(site);
+        if (site.primary().isEmpty()) {
+            promoteUnplanned(simulation.oneIn(2) ? restore(site) : standbyAt(site));
+            return;
+        }
+        Primary primary = site.primary().get();
+        switch (simulation.random.nextInt(24)) {
+            case 0 -> primary.change(Action.ENABLE);
+            case 1 -> primary.change(primary.is(BackupInfo.State.OFF) ? Action.ENABLE : Action.DISABLE);
+            case 2 -> primary.change(Action.RESET);
+            case 3 -> primary.change(Action.CANCEL_HAND_OVER);
+            case 4 -> primary.change(Action.HAND_OVER);
+            case 5 -> moveBackup(primary);
+            case 6, 7 -> restore(other);
+            case 8, 9, 10 -> handOver(primary, standbyAt(other));
+            case 11, 12 -> promoteUnplanned(standbyAt(other));
+            case 13 -> promoteUnplanned(restore(site));
+            case 14 -> primary.store.damage();
+            case 15 -> {
+                primary.store.damage();
+                promoteUnplanned(restore(other));
+            }
+            case 16 -> disconnect(simulation.pick(sites));
+            case 17 -> changeClocks(simulation.pick(sites));
+            case 18 -> primary.trim();
+            case 19 -> primary.changeUsers();
+            case 20 -> {
+                primary.restart(primary.store);
+                other.standby().ifPresent(Standby::restartReplica);
+            }
+            default -> {
+                if (!simulation.misdated) {
+                    Procedures.runOne(primary, other);
+                }
+            }
+        }
+    }
+
+    private static void disconnect(Site site) {
+        site.log("cannot reach the stores");
+        site.network.down = true;
+    }
+
+    /** Corrects a site whose time is wrong. Otherwise, sets one more of its clocks to a wrong time. */
+    private void changeClocks(Site site) {
+        if (site.majorityMillis() != simulation.millis()) {
+            Arrays.fill(site.skewMillis, 0);
+        } else {
+            site.skewMillis[simulation.random.nextInt(site.skewMillis.length)] = simulation.pick(SKEWS_MILLIS);
+        }
+        simulation.misdated |=
+                2 * Arrays.stream(site.skewMillis).filter(skew -> skew != 0).count() > site.skewMillis.length;
+        site.log("has clocks that are ahead by " + Arrays.toString(site.skewMillis) + " ms");
+    }
+
+    private ObservedStore anyStore() {
+        return simulation.oneIn(2) ? new ObservedStore(simulation) : simulation.pick(stores);
+    }
+
+    private void moveBackup(Primary primary) {
+        Primary restarted = primary.restart(anyStore());
+        if (!simulation.oneIn(4)) {
+            restarted.change(restarted.is(BackupInfo.State.OFF) ? Action.ENABLE : Action.RESET);
+        }
+    }
+
+    private Standby standbyAt(Site site) {
+        return site.standby().orElseGet(() -> restore(site));
+    }
+
+    private Standby restore(Site site) {
+        ObservedStore from = simulation.oneIn(3) ? simulation.pick(stores) : stores.get(stores.size() - 1);
+        return site.run(new Standby(
+                site,
+                new Standby.Settings(
+                        from,
+                        simulation.oneIn(6) ? anyStore() : from,
+                        simulation.oneIn(4) ? Optional.of(simulation.pick(pastTimes)) : Optional.empty(),
+                        !from.isIntact() && simulation.oneIn(2),
+                        simulation.oneIn(16))));
+    }
+
+    /** Hands over without checking the standby. A second operator may try to undo the hand-over at the same time. */
+    private void handOver(Primary primary, Standby standby) {
+        if (!primary.change(Action.HAND_OVER)
+                || !simulation.await(Duration.ofSeconds(3), () -> primary.mark().isPresent())) {
+            return;
+        }
+        lastMark = primary.mark();
+        standby.replay();
+        Action undo = simulation.oneIn(4) ? Action.RESET : Action.CANCEL_HAND_OVER;
+        PromotionAttempt attempt = new PromotionAttempt(standby, true, lastMark, List.of());
+        switch (simulation.random.nextInt(4)) {
+            case 0 -> {
+                interruptPromotion(standby.site, () -> {
+                    simulation.reachedIf(primary.change(undo), Outcome.CANCEL_WINS_AGAINST_PROMOTION);
+                    primary.send();
+                });
+                attempt.run();
+            }
+            case 1 -> {
+                primary.site.network.interruptAfter(
+                        0, simulation.random.nextInt(24), () -> simulation.recordFailureOf(attempt::run));
+                primary.change(undo);
+                primary.site.network.cancelInterruption();
+                simulation.reachedIf(primary.history.handedOver, Outcome.PROMOTION_WINS_AGAINST_CANCEL);
+            }
+            case 2 -> {
+                disconnect(primary.site);
+                attempt.run();
+                primary.change(undo);
+            }
+            default -> promote(standby, true, lastMark);
+        }
+    }
+
+    private void promoteUnplanned(Standby standby) {
+        boolean takeOver = !simulation.oneIn(3);
+        promote(standby, takeOver, lastMark.filter(mark -> takeOver && simulation.oneIn(3)));
+    }
+
+    /** Promotes during one other event, and then may accept the losses that a rejection names. */
+    private void promote(Standby standby, boolean takeOver, Optional<Primary.Mark> mark) {
+        standby.replay();
+        Optional<Primary> primary = otherThan(standby.site).primary();
+        interruptPromotion(standby.site, () -> {
+            primary.ifPresent(Primary::sendAndUpload);
+            switch (simulation.random.nextInt(8)) {
+                case 0 -> disconnect(standby.site);
+                case 1, 2 -> standby.settings.from().damage();
+                case 3 -> primary.ifPresent(running -> running.change(Action.RESET));
+                default -> {}
+            }
+        });
+        PromotionAttempt attempt = new PromotionAttempt(standby, takeOver, mark, List.of());
+        if (attempt.run().isEmpty() && !attempt.suggestedLosses().isEmpty() && !simulation.oneIn(4)) {
+            new PromotionAttempt(standby, takeOver, mark, attempt.suggestedLosses()).run();
+        }
+    }
+
+    /** Runs the event during the site's next promotion: at any request to a store, but often close to the seal. */
+    static void interruptPromotion(Site site, Runnable event) {
+        SplittableRandom random = site.simulation.random;
+        if (random.nextBoolean()) {
+            site.network.interruptAfter(0, random.nextInt(150), event);
+        } else {
+            site.network.interruptAfter(random.nextInt(1, 5), random.nextInt(1 << random.nextInt(6)), event);
+        }
+    }
+}

@@ -1,0 +1,102 @@
+package io.argosy.broker.simulation.operators;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.raft.sim.SilentReplicas;
+import io.argosy.wire.testing.LongRun;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.AnnotatedElementContext;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.io.TempDirFactory;
+
+@ExtendWith(SilentReplicas.class)
+class OperatorSeedsTest {
+    private static final int SEEDS = Integer.getInteger("sim.operators", LongRun.ENABLED ? 5_000 : 30);
+
+    /** The number of seeds within which each outcome and each planted bug must occur. */
+    private static final int SEARCHED_SEEDS = 2_000;
+
+    @TempDir(factory = MemoryDirectory.class)
+    private Path directory;
+
+    /** Prefers a file system in memory, because each checkpoint is synced. */
+    static final class MemoryDirectory implements TempDirFactory {
+        @Override
+        public Path createTempDirectory(AnnotatedElementContext element, ExtensionContext extension)
+                throws IOException {
+            Path memory = Path.of("/dev/shm");
+            return Files.isWritable(memory)
+                    ? Files.createTempDirectory(memory, "argosy")
+                    : Files.createTempDirectory("argosy");
+        }
+    }
+
+    @Test
+    @Timeout(value = 30, unit = TimeUnit.MINUTES)
+    void noSeedViolatesARuleAndEveryOutcomeOccurs() {
+        long first = Long.getLong("argosy.firstSeed", 1);
+        Set<Outcome> reached = LongStream.range(first, first + SEEDS)
+                .parallel()
+                .mapToObj(this::runWithoutViolation)
+                .flatMap(result -> result.outcomes().stream())
+                .collect(Collectors.toCollection(TreeSet::new));
+        for (int i = SEEDS; i < SEARCHED_SEEDS && reached.size() < Outcome.values().length; i++) {
+            reached.addAll(runWithoutViolation(first + i).outcomes());
+        }
+
+        assertThat(reached).containsExactly(Outcome.values());
+    }
+
+    @Test
+    void sameSeedGivesTheSameRun() {
+        assertThat(runWithoutViolation(1)).isEqualTo(runWithoutViolation(1));
+    }
+
+    @Test
+    void findsAHandOverToAStandbyThatReadsAnotherStore() {
+        assertFound(PlantedBug.MARK_IS_IGNORED, "the hand-over went to another store");
+    }
+
+    @Test
+    void findsAPromotionThatOneWrongClockHasDated() {
+        assertFound(PlantedBug.LOCAL_CLOCK_DATES_PROMOTION, "a wrong clock has misdated the entries");
+    }
+
+    @Test
+    void findsACancelThatLeavesTwoPrimaries() {
+        assertFound(PlantedBug.FENCE_LIFTS_WITHOUT_A_WRITE, "acknowledged after a planned hand-over");
+    }
+
+    private void assertFound(PlantedBug bug, String violation) {
+        OptionalLong found = LongStream.rangeClosed(1, SEARCHED_SEEDS)
+                .filter(seed -> Simulation.run(seed, bug, directory)
+                        .failure()
+                        .filter(failure -> failure instanceof Rule.Violation
+                                && failure.toString().contains(violation))
+                        .isPresent())
+                .findFirst();
+
+        assertThat(found).isPresent();
+        runWithoutViolation(found.getAsLong());
+    }
+
+    private Simulation.Result runWithoutViolation(long seed) {
+        Simulation.Result result = Simulation.run(seed, PlantedBug.NONE, directory);
+        if (result.failure().isPresent()) {
+            throw new AssertionError(result.describe(), result.failure().get());
+        }
+        return result;
+    }
+}

@@ -1,0 +1,12 @@
+package io.argosy.broker.simulation.operators;
+
+/** A defect that the simulation injects around the production code, to show that the rules detect it. */
+enum PlantedBug {
+    NONE,
+    /** Nothing ties a promotion to the hand-over: the expected mark does not reach the replica. */
+    MARK_IS_IGNORED,
+    /** A cancel or a reset lifts the fence even if its write to the store fails. */
+    FENCE_LIFTS_WITHOUT_A_WRITE,
+    /** The replica that receives a promotion dates it by its own clock: the other replicas seem to agree with it. */
+    LOCAL_CLOCK_DATES_PROMOTION
+}

@@ -1,0 +1,164 @@
+package io.argosy.broker.simulation.operators;
+
+import io.argosy.broker.state.command.ConfigureBackup.Action;
+import io.argosy.proto.v1.BackupInfo;
+import io.argosy.proto.v1.RestoreState;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Follows the manual from whatever state earlier mistakes have left, and checks {@link Rule#CORRECT_PROCEDURE_SUCCEEDS}.
+ * A minority of the clocks may be wrong meanwhile.
+ */
+final class Procedures {
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+    private final Simulation simulation;
+    private final Site other;
+    private final Primary primary;
+
+    private Procedures(Primary primary, Site other) {
+        this.simulation = other.simulation;
+        this.primary = primary;
+        this.other = other;
+    }
+
+    /** Makes sure that the primary has a working backup, and then runs one procedure. */
+    static void runOne(Primary primary, Site other) {
+        Simulation simulation = other.simulation;
+        simulation.log("the stores are reachable, and the operator follows the manual");
+        primary.site.network.down = false;
+        other.network.down = false;
+        simulation.pass(2 * Primary.BACKUP_INTERVAL.toMillis());
+        if (primary.is(BackupInfo.State.HANDING_OVER) || primary.is(BackupInfo.State.HANDED_OVER)) {
+            primary.change(Action.CANCEL_HAND_OVER);
+        }
+        if (primary.isFenced()) {
+            return;
+        }
+        boolean usable = primary.store.isIntact() && primary.is(BackupInfo.State.ARCHIVING);
+        Procedures procedures = new Procedures(usable ? primary : backUpToNewStore(primary), other);
+        Optional<Primary> before = other.primary();
+        switch (simulation.random.nextInt(6)) {
+            case 0, 1 -> procedures.handOver();
+            case 2 -> procedures.cancelHandOver();
+            case 3 -> procedures.takeOver();
+            default -> procedures.restoreToATime();
+        }
+        // Only a restore shows whether a wrong clock has misdated the backup of the promoted site.
+        if (Arrays.stream(other.skewMillis).anyMatch(skew -> skew != 0)) {
+            other.primary()
+                    .filter(promoted -> promoted.is(BackupInfo.State.ARCHIVING)
+                            && before.filter(promoted::equals).isEmpty())
+                    .ifPresent(promoted -> new Procedures(promoted, primary.site).restoreToATime());
+        }
+    }
+
+    static Primary backUpToNewStore(Primary primary) {
+        Primary restarted = primary.restart(new ObservedStore(primary.site.simulation));
+        change(restarted, restarted.is(BackupInfo.State.OFF) ? Action.ENABLE : Action.RESET);
+        awaitState(restarted, BackupInfo.State.ARCHIVING);
+        return restarted;
+    }
+
+    private void handOver() {
+        Standby standby = awaitStandby(Optional.empty());
+        primary.send();
+        change(primary, Action.HAND_OVER);
+        awaitState(primary, BackupInfo.State.HANDED_OVER);
+        promote(standby, true, Optional.of(primary.mark().orElseThrow()));
+    }
+
+    private void cancelHandOver() {
+        change(primary, Action.HAND_OVER);
+        simulation.pass(simulation.random.nextInt(500));
+        change(primary, Action.CANCEL_HAND_OVER);
+        requireServes(primary);
+    }
+
+    private void takeOver() {
+        Standby standby = awaitStandby(Optional.empty());
+        primary.send();
+        if (simulation.oneIn(2)) {
+            primary.site.log("is destroyed");
+            primary.site.stop();
+        }
+        promote(standby, true, Optional.empty());
+    }
+
+    private void restoreToATime() {
+        requireServes(primary);
+        Instant time = Instant.ofEpochMilli(simulation.millis());
+        simulation.pass(simulation.random.nextInt(1, 1000));
+        requireServes(primary);
+        long index = primary.lastIndex();
+        require(
+                simulation.await(TIMEOUT, () -> primary.store.uploadedIndex(primary.history) >= index),
+                () -> "no upload: " + primary.status());
+        promote(awaitStandby(Optional.of(time)), simulation.oneIn(2), Optional.empty());
+        simulation.reached(Outcome.RESTORE_TO_A_TIME);
+    }
+
+    /** Keeps a standby that has the right settings, regardless of what it has replayed so far. */
+    private Standby awaitStandby(Optional<Instant> to) {
+        Standby.Settings settings = Standby.Settings.correct(primary.store, to);
+        Standby standby = other.standby()
+                .filter(running -> running.settings.equals(settings))
+                .orElseGet(() -> other.run(new Standby(other, settings)));
+        RestoreState wanted = to.isPresent() ? RestoreState.RESTORE_STATE_READY : RestoreState.RESTORE_STATE_FOLLOWING;
+        boolean ready = simulation.await(TIMEOUT, () -> {
+            primary.send();
+            standby.replay();
+            return standby.status().stream().allMatch(info -> info.getState() == wanted);
+        });
+        require(ready, () -> "the replay does not finish: " + standby.status());
+        return standby;
+    }
+
+    /** Promotes while uploads arrive or the store fails. After a failure of the store, the command is repeated. */
+    private void promote(Standby standby, boolean takeOver, Optional<Primary.Mark> mark) {
+        Operator.interruptPromotion(
+                other, takeOver && simulation.oneIn(2) ? () -> other.network.down = true : primary::sendAndUpload);
+        int sealsBefore = primary.store.seals();
+        PromotionAttempt attempt = new PromotionAttempt(standby, takeOver, mark, List.of());
+        Optional<Primary> promoted = attempt.run();
+        boolean storeFailed = other.network.down;
+        other.network.down = false;
+        if (promoted.isEmpty() && storeFailed) {
+            simulation.reachedIf(primary.store.seals() > sealsBefore, Outcome.RESUMED_AFTER_SEAL);
+            promoted = attempt.run();
+        }
+        require(promoted.isPresent(), attempt::error);
+        requireServes(promoted.orElseThrow());
+        if (takeOver) {
+            awaitState(promoted.orElseThrow(), BackupInfo.State.ARCHIVING);
+            primary.site.primary().ifPresent(old -> awaitState(old, BackupInfo.State.TAKEN_OVER));
+        }
+    }
+
+    private void requireServes(Primary group) {
+        int before = group.history.messages.size();
+        group.send();
+        require(
+                simulation.await(TIMEOUT, () -> group.history.messages.size() > before),
+                () -> "a send fails: " + group.status());
+    }
+
+    private static void change(Primary group, Action action) {
+        require(group.change(action), () -> action + " is rejected");
+    }
+
+    private static void awaitState(Primary group, BackupInfo.State state) {
+        require(
+                group.site.simulation.await(TIMEOUT, () -> group.is(state)),
+                () -> "the backup is not " + state + ": " + group.status());
+    }
+
+    private static void require(boolean holds, Supplier<String> detail) {
+        Rule.CORRECT_PROCEDURE_SUCCEEDS.require(holds, detail);
+    }
+}

@@ -1,0 +1,104 @@
+package io.argosy.broker.simulation.operators;
+
+import io.argosy.broker.restore.PromotionRejectedException;
+import io.argosy.broker.restore.PromotionReports;
+import io.argosy.proto.v1.CheckResult;
+import io.argosy.proto.v1.PassedOnBy;
+import io.argosy.proto.v1.PromoteStandbyRequest;
+import io.argosy.proto.v1.Promotion;
+import io.argosy.proto.v1.PromotionCheck;
+import io.argosy.proto.v1.PromotionReport;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/** One run of {@code argosy backup promote}: it prints the checks, and promotes the standby if they pass. */
+final class PromotionAttempt {
+    private final Simulation simulation;
+    private final Standby standby;
+    private final Optional<Primary.Mark> mark;
+    private final PromoteStandbyRequest request;
+    private PromotionReport printed = PromotionReport.getDefaultInstance();
+    private String error = "";
+
+    PromotionAttempt(Standby standby, boolean takeOver, Optional<Primary.Mark> mark, List<String> acceptedLosses) {
+        this.simulation = standby.site.simulation;
+        this.standby = standby;
+        this.mark = mark;
+        this.request = PromoteStandbyRequest.newBuilder()
+                .setTakeOver(takeOver)
+                .setExpectedMark(
+                        simulation.bug == PlantedBug.MARK_IS_IGNORED
+                                ? ""
+                                : mark.map(Primary.Mark::text).orElse(""))
+                .addAllAcceptedLosses(acceptedLosses)
+                .build();
+    }
+
+    String error() {
+        return error;
+    }
+
+    /** Returns the values of {@code --accept-loss} that the command has suggested. */
+    List<String> suggestedLosses() {
+        return printed.getChecksList().stream()
+                .map(PromotionCheck::getLoss)
+                .filter(loss -> !loss.isEmpty())
+                .toList();
+    }
+
+    /** Returns the promoted broker group, or empty if the command has failed. */
+    Optional<Primary> run() {
+        Site site = standby.site;
+        ObservedStore store = standby.settings.from();
+        int position = simulation.random.nextInt(site.skewMillis.length);
+        site.log("promotes at replica " + (position + 1) + (request.getTakeOver() ? " --take-over" : " --copy")
+                + mark.map(expected -> " --expect-mark " + expected.text()).orElse("") + " accepting "
+                + request.getAcceptedLossesList());
+        LossChecker checker = new LossChecker(simulation, standby.settings, request, mark);
+        int sealsBefore = store.seals();
+        Promotion promotion;
+        try {
+            printed = standby.replica(position).check(request);
+            Optional<String> failures = PromotionReports.failures(printed);
+            if (failures.isPresent()) {
+                return failed(
+                        failures.get() + (printed.getFenced() ? "; " + PromotionReports.FENCED : ""), sealsBefore);
+            }
+            site.log("prints " + PromotionReports.announcements(printed));
+            promotion = standby.replica(position).promote(request, PassedOnBy.getDefaultInstance());
+        } catch (PromotionRejectedException | IOException e) {
+            return failed(String.valueOf(e.getMessage()), sealsBefore);
+        } finally {
+            site.network.cancelInterruption();
+        }
+        site.log("is promoted at entry " + promotion.getEndIndex() + " of timeline " + promotion.getTimeline());
+        Primary promoted = site.run(Primary.promoted(site, standby.settings.backup(), standby.finish(promotion)));
+        checker.check(printed, promotion, promoted);
+        mark.ifPresent(expected -> expected.author().handedOver = true);
+        simulation.reached(
+                mark.isPresent()
+                        ? Outcome.PLANNED_HAND_OVER
+                        : request.getTakeOver() ? Outcome.UNPLANNED_TAKE_OVER : Outcome.COPY);
+        simulation.reachedIf(site.skewMillis[position] != 0, Outcome.PROMOTION_AT_A_WRONG_CLOCK);
+        simulation.reachedIf(promotion.getEndIndex() > printed.getEndIndex(), Outcome.UPLOAD_DURING_PROMOTION);
+        return Optional.of(promoted);
+    }
+
+    private Optional<Primary> failed(String message, int sealsBefore) {
+        error = message;
+        standby.site.log("is not promoted: " + message);
+        ObservedStore store = standby.settings.from();
+        boolean sealedNow = store.seals() > sealsBefore;
+        // If the response to an earlier seal was lost, only the store can tell that it was written.
+        boolean mustSaySo = sealedNow || (standby.hasSealed && store.isIntact() && !standby.site.network.down);
+        standby.hasSealed |= sealedNow;
+        Rule.NO_SILENT_FENCE.require(
+                !mustSaySo || message.contains("primary is fenced") || message.contains("primary may be fenced"),
+                () -> message);
+        for (PromotionCheck check : PromotionReports.with(printed, CheckResult.CHECK_RESULT_FAILED)) {
+            Outcome.rejectionBy(check.getName()).ifPresent(simulation::reached);
+        }
+        return Optional.empty();
+    }
+}

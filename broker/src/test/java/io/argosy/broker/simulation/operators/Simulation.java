@@ -1,0 +1,124 @@
+package io.argosy.broker.simulation.operators;
+
+import io.argosy.broker.simulation.leading.VirtualTime;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+
+/** The time, the randomness and the record of one seed. */
+final class Simulation {
+    static final String GROUP = "g1";
+    private static final long START_MILLIS = 1_700_000_000_000L;
+
+    /** @param failure the violated rule, or an unexpected exception */
+    record Result(long seed, List<String> events, Set<Outcome> outcomes, Optional<Throwable> failure) {
+        String describe() {
+            return String.join("\n", events) + "\nTo repeat: -Dargosy.firstSeed=" + seed;
+        }
+    }
+
+    final SplittableRandom random;
+    final PlantedBug bug;
+
+    /** Holds checkpoints during their upload and download, for which the archive needs real files. */
+    final Path directory;
+
+    /** Whether a majority of some site's clocks has been wrong, so that the times in a backup can be wrong too. */
+    boolean misdated;
+
+    private final VirtualTime time = new VirtualTime();
+    private final List<String> events = new ArrayList<>();
+    private final Set<Outcome> outcomes = EnumSet.noneOf(Outcome.class);
+    private Optional<Throwable> failure = Optional.empty();
+    private int lastNumber;
+
+    private Simulation(long seed, PlantedBug bug, Path directory) {
+        this.random = new SplittableRandom(seed);
+        this.bug = bug;
+        this.directory = directory;
+    }
+
+    static Result run(long seed, PlantedBug bug, Path directory) {
+        Simulation simulation = new Simulation(seed, bug, directory.resolve(Long.toString(seed)));
+        simulation.recordFailureOf(() -> new Operator(simulation).run());
+        return new Result(seed, simulation.events, simulation.outcomes, simulation.failure);
+    }
+
+    /** Keeps the first failure, also of an action that production code calls and whose exception it would catch. */
+    void recordFailureOf(Runnable action) {
+        try {
+            action.run();
+        } catch (Rule.Violation | RuntimeException e) {
+            failure = failure.or(() -> Optional.of(e));
+        }
+    }
+
+    /** Returns the correct time of day. */
+    long millis() {
+        return START_MILLIS + time.millis();
+    }
+
+    long nanos() {
+        return time.nanos();
+    }
+
+    void after(long millis, Runnable action) {
+        time.after(TimeUnit.MILLISECONDS.toNanos(millis), action);
+    }
+
+    void pass(long millis) {
+        time.runUntil(time.nanos() + TimeUnit.MILLISECONDS.toNanos(millis));
+    }
+
+    /** Lets time pass until the condition holds, and returns false if it does not within the timeout. */
+    boolean await(Duration timeout, BooleanSupplier condition) {
+        long endMillis = millis() + timeout.toMillis();
+        for (long pauseMillis = 50; !condition.getAsBoolean(); pauseMillis *= 2) {
+            if (millis() >= endMillis) {
+                return false;
+            }
+            pass(Math.min(pauseMillis, endMillis - millis()));
+        }
+        return true;
+    }
+
+    boolean oneIn(int odds) {
+        return random.nextInt(odds) == 0;
+    }
+
+    <T> T pick(List<T> choices) {
+        return choices.get(random.nextInt(choices.size()));
+    }
+
+    UUID newUuid() {
+        return new UUID(random.nextLong(), random.nextLong());
+    }
+
+    int nextNumber() {
+        return ++lastNumber;
+    }
+
+    void log(String event) {
+        if (failure.isEmpty()) {
+            events.add(time.millis() + " ms: " + event);
+        }
+    }
+
+    void reached(Outcome outcome) {
+        outcomes.add(outcome);
+    }
+
+    void reachedIf(boolean condition, Outcome outcome) {
+        if (condition) {
+            reached(outcome);
+        }
+    }
+}
