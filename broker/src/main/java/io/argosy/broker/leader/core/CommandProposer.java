@@ -140,12 +140,15 @@ public record CommandProposer(RaftNode raft, CommandProposer.Results results, Ba
      */
     public <R> void propose(ByteBuffer payload, Class<R> type, Consumer<Outcome<R>> listener) {
         int crc = LogEntry.crcOf(payload);
+        boolean exempt = BackupFence.isExempt(Command.kindOf(payload));
         if (fence.enter()) {
             raft.propose(payload, crc, result -> {
                 fence.leave();
-                listener.accept(outcome(result, type));
+                // The cluster that has taken over meanwhile may lack this entry, so it must not be acknowledged.
+                boolean takenOver = !exempt && fence.mode() == BackupState.Mode.TAKEN_OVER;
+                listener.accept(takenOver ? new Outcome.Unknown<>() : outcome(result, type));
             });
-        } else if (BackupFence.isExempt(Command.kindOf(payload))) {
+        } else if (exempt) {
             raft.propose(payload, crc, result -> listener.accept(outcome(result, type)));
         } else {
             listener.accept(new Outcome.Busy<>(fence.reason()));
