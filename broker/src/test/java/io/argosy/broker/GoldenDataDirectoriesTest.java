@@ -58,7 +58,8 @@ final class GoldenDataDirectoriesTest {
         LEVEL_14("level-14/fsync", FlushMode.FSYNC),
         LEVEL_15("level-15/fsync", FlushMode.FSYNC),
         LEVEL_16("level-16/fsync", FlushMode.FSYNC),
-        LEVEL_16_WITH_BACKUP("level-16/with-backup", FlushMode.FSYNC, "2026-12-28T05:00:00Z");
+        LEVEL_16_WITH_BACKUP("level-16/with-backup", FlushMode.FSYNC, "2026-12-28T05:00:00Z"),
+        LEVEL_17("level-17/fsync", FlushMode.FSYNC, "2026-12-28T09:00:00Z");
 
         private final String name;
         private final FlushMode flush;
@@ -243,6 +244,39 @@ final class GoldenDataDirectoriesTest {
             assertThat(view)
                     .filteredOn(line -> line.startsWith("message bookings"))
                     .hasSize(2);
+        }
+    }
+
+    @Test
+    void level17KeepsDeletionCountsPendingTotalsQueueQuotasAndTheGracePeriod() throws Exception {
+        unpack(Written.LEVEL_17);
+        try (StoppedReplica replica = open(1, FlushMode.FSYNC)) {
+            ReplicatedState state = replica.replicated();
+            int reminders = state.topics().topic("reminders").orElseThrow().topicId();
+            int salvaged = state.topics()
+                    .topic(GoldenLevel17Features.TOPIC)
+                    .orElseThrow()
+                    .topicId();
+
+            assertThat(state.progress()
+                            .group(GoldenLevel17Features.GROUP)
+                            .orElseThrow()
+                            .queues())
+                    .extracting(QueueView::deletedUnread)
+                    .containsExactly(2L);
+            assertThat(state.pending().totalsByTopic()).containsKey(reminders).doesNotContainKey(salvaged);
+            assertThat(state.backup().current().graceUntilMillis()).isPositive();
+        }
+        try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
+            replica.view();
+
+            assertThat(ClusterSettings.parseFrom(replica.replicated()
+                                    .settings()
+                                    .current()
+                                    .orElseThrow()
+                                    .content())
+                            .getUsersList())
+                    .anyMatch(user -> user.getQueues() == 70);
         }
     }
 

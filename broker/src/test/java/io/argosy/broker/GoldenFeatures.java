@@ -176,6 +176,7 @@ final class GoldenFeatures {
                         .setConnections(10)
                         .setTopics(5)
                         .setGroups(6)
+                        .setQueues(70)
                         .setRemotingAdminDisabled(true)
                         .addSecrets(keeper.encrypt("another one".getBytes(UTF_8), random)))
                 .addUsers(User.newBuilder().setName("stowaway").setDisabled(true))

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.command.CopyPendingToStore;
 import io.argosy.broker.state.command.CreateTopic;
@@ -164,10 +163,7 @@ final class GoldenLevel10Features {
         var receipt = producer.send(Message.builder("reminders", bytes("copied"))
                 .deliverAfter(Duration.ofDays(1))
                 .build());
-        long ticket = receipt.recallHandle()
-                .flatMap(RecallHandle::decode)
-                .orElseThrow()
-                .ticket();
+        long ticket = GoldenLevel15Features.storedTicket(receipt.recallHandle());
         ByteString message = io.argosy.proto.v2.Message.newBuilder()
                 .setSystemProperties(SystemProperties.newBuilder().setMessageId(receipt.messageId()))
                 .setBody(ByteString.copyFromUtf8("copied"))

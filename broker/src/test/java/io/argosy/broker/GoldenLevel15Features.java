@@ -2,12 +2,14 @@ package io.argosy.broker;
 
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.state.command.BackupProgress;
 import io.argosy.broker.state.command.BackupTimeline;
 import io.argosy.broker.state.command.BeginBackupTimeline;
 import io.argosy.broker.state.command.ConfigureBackup;
 import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.broker.state.command.RecordBackupProgress;
+import io.argosy.broker.state.pending.PendingMessage;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
@@ -23,6 +25,8 @@ final class GoldenLevel15Features {
     static final Duration WINDOW = Duration.ofDays(30);
     static final String DAMAGE = "an object is missing";
 
+    private static final long SKIPPED_INDEXES = 1L << 20;
+
     private final GoldenWriter writer;
     private final LocalCluster cluster;
 
@@ -36,9 +40,15 @@ final class GoldenLevel15Features {
         await().atMost(Duration.ofSeconds(60))
                 .until(() -> cluster.broker(cluster.awaitLeader()).hasAllFeatures());
         UUID group = cluster.broker(1).node().status().groupUuid().orElseThrow();
-        writer.commit(new MarkRestored(GoldenWriter.now(), 1L << 20, Optional.of(PARENT)));
+        writer.commit(new MarkRestored(GoldenWriter.now(), SKIPPED_INDEXES, Optional.of(PARENT)));
         writer.commit(new ConfigureBackup(GoldenWriter.now(), ConfigureBackup.Action.ALTER, WINDOW));
         writer.commit(new BeginBackupTimeline(GoldenWriter.now(), new BackupTimeline(TIMELINE, group, 0), 0));
+    }
+
+    /** Returns the ticket of a delayed message in the state. After {@link #restore}, clients see another one. */
+    static long storedTicket(Optional<String> recallHandle) {
+        return recallHandle.flatMap(RecallHandle::decode).orElseThrow().ticket()
+                - PendingMessage.ticket(SKIPPED_INDEXES, 0);
     }
 
     /** Closes the gap, and leaves a failed verification. */

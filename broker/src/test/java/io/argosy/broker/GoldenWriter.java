@@ -151,6 +151,7 @@ final class GoldenWriter {
             level10.store();
             new GoldenLevel13Features(writer, cluster).store();
             new GoldenLevel14Features(writer, cluster).store();
+            new GoldenLevel17Features(writer, cluster).store();
             level15.store();
         }
         if (flush == FlushMode.FSYNC) {
@@ -183,6 +184,9 @@ final class GoldenWriter {
         commit(new CreateTopic(now(), OfficialOrders.TOPIC, 4, FOR_EVER));
         Optional<Command> release =
                 features ? Optional.of(new GoldenLevel16Features(this, cluster).store()) : Optional.empty();
+        if (features) {
+            new GoldenLevel17Features(this, cluster).leaveUnread();
+        }
         messages("early", 10, Compression.LZ4);
         commit(new DeleteTopic(now(), "gone"));
         commit(new TrimLog(now(), cluster.broker(1).node().status().appliedIndex() - 4));

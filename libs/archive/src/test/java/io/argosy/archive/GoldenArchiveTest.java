@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class GoldenArchiveTest {
 
     private static final Path GOLDEN = Path.of("src/test/resources/golden/version-1.txt");
+    private static final Path LEVEL_17 = GOLDEN.resolveSibling("level-17.txt");
 
     @TempDir
     Path scratch;
@@ -31,12 +32,7 @@ class GoldenArchiveTest {
     @ParameterizedTest
     @ValueSource(strings = {"plain", "encrypted"})
     void goldenArchiveIsRestored(String group) throws IOException {
-        InMemoryStore store = new InMemoryStore();
-        for (String line : Files.readAllLines(GOLDEN)) {
-            int space = line.indexOf(' ');
-            store.create(line.substring(0, space), Base64.getDecoder().decode(line.substring(space + 1)));
-        }
-        Archive archive = new Archive(store, keysOf(group), group);
+        Archive archive = new Archive(load(GOLDEN), keysOf(group), group);
 
         Timeline timeline = archive.currentTimeline().orElseThrow();
         RestorePlan plan = timeline.planAt(SampleArchive.timeOf(58));
@@ -55,17 +51,25 @@ class GoldenArchiveTest {
         for (String group : List.of("plain", "encrypted")) {
             new SampleArchive(store, keysOf(group), group, scratch).fill();
         }
-        List<String> lines = new ArrayList<>();
-        for (String key : store.keys()) {
-            lines.add(key + " "
-                    + Base64.getEncoder()
-                            .encodeToString(store.get(key, 0, 100_000).orElseThrow()));
-        }
-        if ("write".equals(System.getProperty("argosy.golden")) && !Files.exists(GOLDEN)) {
-            Files.write(GOLDEN, lines);
-        }
 
-        assertThat(lines).isEqualTo(Files.readAllLines(GOLDEN));
+        assertHolds(store, GOLDEN);
+    }
+
+    @Test
+    void handOverMarkAndScrubPositionKeepTheirLayout() throws IOException {
+        InMemoryStore store = new InMemoryStore();
+        SampleArchive sample = new SampleArchive(store, ArchiveKeys.NONE, "plain", scratch).append(5);
+        ScrubPosition position = new ScrubPosition(sample.now(), SampleArchive.TIMELINE, 2, 1);
+        sample.writer.commitHandOverMark(sample.now());
+        position.save(sample.timeline().journal());
+        assertHolds(store, LEVEL_17);
+
+        Timeline timeline = new Archive(load(LEVEL_17), ArchiveKeys.NONE, "plain")
+                .currentTimeline()
+                .orElseThrow();
+
+        assertThat(timeline.head().handOverIndex()).hasValue(5);
+        assertThat(ScrubPosition.load(timeline.journal())).contains(position);
     }
 
     @Test
@@ -81,6 +85,29 @@ class GoldenArchiveTest {
         assertThatThrownBy(() -> Envelope.unwrap("g1/a", stored, ArchiveKeys.NONE))
                 .isExactlyInstanceOf(ArchiveException.class)
                 .hasMessageContainingAll("g1/a", "format version 2", "Upgrade Argosy");
+    }
+
+    private static InMemoryStore load(Path golden) throws IOException {
+        InMemoryStore store = new InMemoryStore();
+        for (String line : Files.readAllLines(golden)) {
+            int space = line.indexOf(' ');
+            store.create(line.substring(0, space), Base64.getDecoder().decode(line.substring(space + 1)));
+        }
+        return store;
+    }
+
+    private static void assertHolds(InMemoryStore store, Path golden) throws IOException {
+        List<String> lines = new ArrayList<>();
+        for (String key : store.keys()) {
+            lines.add(key + " "
+                    + Base64.getEncoder()
+                            .encodeToString(store.get(key, 0, 100_000).orElseThrow()));
+        }
+        if ("write".equals(System.getProperty("argosy.golden")) && !Files.exists(golden)) {
+            Files.write(golden, lines);
+        }
+
+        assertThat(lines).isEqualTo(Files.readAllLines(golden));
     }
 
     private static ArchiveKeys keysOf(String group) throws IOException {
