@@ -180,7 +180,7 @@ public final class Broker implements AutoCloseable {
                 (group, topicId) -> layer.consuming().backoff(group, topicId).isPresent(),
                 replica.ground.clock)));
         replica.serverMetrics.beforeScrape(metrics.unreadMessages(
-                new UnreadMessageMetrics.Sources(topics, layer.deletedUnread()::topicLosses, layer::topicsAtRisk)));
+                new UnreadMessageMetrics.Sources(topics, layer.deletedUnread(), layer::topicsAtRisk)));
         replica.serverMetrics.beforeScrape(metrics.space(layer.space(), topics));
         BackupMetrics.register(metrics, layer.archiver(), state.backup());
         metrics.waiting(state.pending(), () -> layer.leadership().view().self(), replica.ground.clock);

@@ -66,6 +66,8 @@ public final class ConsumerGroupMetrics {
             BiPredicate<String, Integer> waits,
             InstantSource clock) {}
 
+    private volatile boolean countsReplicated;
+
     ConsumerGroupMetrics(MeterRegistry registry, Sources sources) {
         this.sources = sources;
         this.lag = MultiGauge.builder("argosy.group.lag.messages")
@@ -110,6 +112,11 @@ public final class ConsumerGroupMetrics {
     }
 
     void update() {
+        if (!countsReplicated && sources.groups.hasReplicatedDeletionCounts()) {
+            // The counts were reset, so their earlier maximum would hide new losses.
+            countsReplicated = true;
+            deletedUnread.update(Map.of());
+        }
         List<MultiGauge.Row<?>> lags = new ArrayList<>();
         List<MultiGauge.Row<?>> ages = new ArrayList<>();
         List<MultiGauge.Row<?>> inFlights = new ArrayList<>();

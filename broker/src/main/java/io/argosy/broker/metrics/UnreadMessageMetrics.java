@@ -1,7 +1,7 @@
 package io.argosy.broker.metrics;
 
 import io.argosy.broker.leader.retention.TopicAtRisk;
-import io.argosy.broker.leader.retention.TopicLoss;
+import io.argosy.broker.leader.retention.UnreadDeletionMonitor;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
@@ -20,12 +20,8 @@ public final class UnreadMessageMetrics {
     /** The maximum number of topics in each list that a scrape reports. */
     private static final int TOPICS_MAX = 10_000;
 
-    /**
-     * The data sources of the metrics.
-     *
-     * @param losses the counts of messages that were deleted without a consumer group, the largest first
-     */
-    public record Sources(TopicCatalog topics, Supplier<List<TopicLoss>> losses, Supplier<List<TopicAtRisk>> atRisk) {}
+    /** The data sources of the metrics. */
+    public record Sources(TopicCatalog topics, UnreadDeletionMonitor deletions, Supplier<List<TopicAtRisk>> atRisk) {}
 
     private final Sources sources;
     private final TaggedCounterFamily deleted;
@@ -44,20 +40,22 @@ public final class UnreadMessageMetrics {
     }
 
     void update() {
+        // After a restart, a sample of 0 would make the stored count look like a new loss.
+        boolean counted = sources.deletions.hasCounted();
         Map<Tags, Long> counts = new HashMap<>();
         Map<String, MultiGauge.Row<?>> risks = new HashMap<>();
         sources.topics.all().stream().limit(TOPICS_MAX).forEach(topic -> {
             counts.put(Tags.of("topic", topic.name()), 0L);
             risks.put(topic.name(), riskRow(topic.name(), "", 0));
         });
-        sources.losses.get().stream()
+        sources.deletions.topicLosses().stream()
                 .limit(TOPICS_MAX)
                 .forEach(loss -> counts.put(Tags.of("topic", loss.topic().name()), loss.messages()));
         sources.atRisk.get().stream().limit(TOPICS_MAX).forEach(risk -> {
             String topic = risk.topic().name();
             risks.put(topic, riskRow(topic, risk.largest().topic().name(), 1));
         });
-        deleted.update(counts);
+        deleted.update(counted ? counts : Map.of());
         atRisk.register(List.copyOf(risks.values()), true);
     }
 

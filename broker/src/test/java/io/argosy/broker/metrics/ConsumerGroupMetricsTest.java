@@ -28,10 +28,16 @@ final class ConsumerGroupMetricsTest {
     private final Map<String, Pause> pauses = new HashMap<>();
     private final Map<String, Long> letters = new HashMap<>();
     private long deletedUnread;
+    private boolean replicated;
     private final ConsumerGroupMetrics metrics = new ConsumerGroupMetrics(
             registry,
             new ConsumerGroupMetrics.Sources(
                     new ConsumerGroupViews() {
+                        @Override
+                        public boolean hasReplicatedDeletionCounts() {
+                            return replicated;
+                        }
+
                         @Override
                         public long deletedWithoutGroup(int topicId) {
                             return 0;
@@ -149,6 +155,19 @@ final class ConsumerGroupMetricsTest {
         assertThat(total("argosy.group.deleted.unread", "group", "billing", "topic", "orders"))
                 .isEqualTo(5);
         assertThat(total("argosy.group.dead.letters", "group", "billing")).isZero();
+    }
+
+    @Test
+    void lossesFromBeforeFeatureLevel17DoNotHideNewOnes() {
+        names.add("billing");
+        deletedUnread = 500;
+        metrics.update();
+        replicated = true;
+        deletedUnread = 3;
+        metrics.update();
+
+        assertThat(total("argosy.group.deleted.unread", "group", "billing", "topic", "orders"))
+                .isEqualTo(3);
     }
 
     @Test

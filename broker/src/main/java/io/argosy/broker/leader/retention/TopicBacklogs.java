@@ -69,7 +69,7 @@ public final class TopicBacklogs {
         this.last = new Measurement(List.of(), nanoClock.getAsLong());
     }
 
-    /** Measures one topic now. This visits every consumer group, so use {@link #all} for many topics. */
+    /** Measures one topic now. */
     public TopicBacklog of(TopicView topic) {
         SlowestOffsets slowest = new SlowestOffsets(topic);
         groups.unread(topic.topicId()).stream()

@@ -57,6 +57,7 @@ public final class UnreadDeletionMonitor {
 
     private volatile List<Loss> losses = List.of();
     private volatile List<TopicLoss> topicLosses = List.of();
+    private volatile boolean counted;
 
     // Confined to the scanning thread.
     private final Map<Key, Warning> warnings = new HashMap<>();
@@ -75,6 +76,7 @@ public final class UnreadDeletionMonitor {
         this.topics = topics;
         this.deletions = deletions;
         this.nanoClock = nanoClock;
+        this.counted = deletions.getAsLong() == 0;
         this.nextScanNanos = nanoClock.getAsLong();
     }
 
@@ -92,6 +94,11 @@ public final class UnreadDeletionMonitor {
      */
     public List<TopicLoss> topicLosses() {
         return topicLosses;
+    }
+
+    /** Returns false after a restart, until a scan has read the stored counts. Callable from any thread. */
+    public boolean hasCounted() {
+        return counted;
     }
 
     /**
@@ -114,6 +121,7 @@ public final class UnreadDeletionMonitor {
                 .sorted(Comparator.comparingLong(TopicLoss::messages).reversed())
                 .toList();
         losses = find();
+        counted = true;
         long endNanos = nanoClock.getAsLong();
         nextScanNanos = endNanos + Math.min(PAUSE_NANOS_MAX, PAUSE_FACTOR * (endNanos - startNanos));
         return leading ? warn(endNanos) : 0;

@@ -771,6 +771,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         }
     }
 
+    @Override
+    public boolean hasReplicatedDeletionCounts() {
+        return deletionCounts.isReplicated();
+    }
+
     /** The retained offsets of a queue. If the consumer group has read them all, the first is not looked up, and is 0. */
     private record Range(long first, long end) {}
 
@@ -870,10 +875,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     @Override
     public synchronized List<FirstUnreadOffset> unread(int topicId) {
         List<FirstUnreadOffset> unread = new ArrayList<>();
-        groups.forEach((name, group) -> group.topics
-                .getOrDefault(topicId, Map.of())
-                .forEach((queueId, queue) ->
-                        unread.add(new FirstUnreadOffset(name, queueId, queue.progress.firstUnread()))));
+        deletionCounts
+                .readers(topicId)
+                .forEach(name -> queuesOf(name, topicId)
+                        .forEach((queueId, queue) ->
+                                unread.add(new FirstUnreadOffset(name, queueId, queue.progress.firstUnread()))));
         return unread;
     }
 

@@ -22,6 +22,9 @@ public interface ConsumerGroupViews {
      */
     long deletedWithoutGroup(int topicId);
 
+    /** Returns whether the counts of deleted messages are replicated. They are reset when this becomes true. */
+    boolean hasReplicatedDeletionCounts();
+
     /**
      * Returns the settings that are explicitly configured for the consumer group, without defaults. They are empty if
      * the group does not exist.

@@ -10,10 +10,10 @@ import io.argosy.broker.state.topic.TopicView;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -52,7 +52,6 @@ public final class DeletionCounts {
     private final Map<GroupTopic, Map<Integer, Count>> counts = new HashMap<>();
     private final StoreWriteBuffer writes = new StoreWriteBuffer(Family.META);
 
-    /** By topic id, the consumer groups that have progress in the topic and are not deleted. */
     private final Map<Integer, Set<String>> readers = new HashMap<>();
 
     /** @param replicated whether the feature level allows the counts to be stored, as of the entry being applied */
@@ -86,9 +85,14 @@ public final class DeletionCounts {
                 .sum();
     }
 
+    /** Returns the sorted names of the consumer groups that have progress in the topic and are not deleted. */
+    Set<String> readers(int topicId) {
+        return readers.getOrDefault(topicId, Set.of());
+    }
+
     /** Returns whether the topic's deletions are counted for a consumer group instead of the topic. */
     private boolean hasReader(int topicId) {
-        Set<String> groups = readers.getOrDefault(topicId, Set.of());
+        Set<String> groups = readers(topicId);
         return topics.stored(topicId)
                 .flatMap(TopicView::redriveGroup)
                 .map(groups::contains)
@@ -112,7 +116,7 @@ public final class DeletionCounts {
     }
 
     void loadReader(String group, int topicId) {
-        readers.computeIfAbsent(topicId, absent -> new HashSet<>()).add(group);
+        readers.computeIfAbsent(topicId, absent -> new TreeSet<>()).add(group);
     }
 
     /** Discards the counts in memory. Afterwards, call {@link #begin} for each consumer group and topic. */

@@ -114,6 +114,7 @@ class UnreadDeletionMonitorTest {
         leader.progress.reload(leader.store);
         UnreadDeletionMonitor restarted = monitor(nanos::get);
         restarted.scan(true);
+        assertThat(restarted.hasCounted()).isTrue();
         assertThat(restarted.topicLosses()).isEmpty();
 
         publishAndDelete(ORDERS, 3);
