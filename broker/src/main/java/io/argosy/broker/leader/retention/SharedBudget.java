@@ -1,8 +1,11 @@
 package io.argosy.broker.leader.retention;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongUnaryOperator;
+import java.util.stream.Collectors;
 
 /**
  * Divides a budget for data that cannot be deleted. Such space cannot be taken back, so nobody may take all that is left:
@@ -10,7 +13,7 @@ import java.util.Map;
  * topics leave to its namespace. Immutable.
  *
  * <p>A topic or namespace can exceed its share, for example after the budget was lowered. It then counts only with the
- * largest share that it could have had, so that it does not stop the others.
+ * share that the larger ones leave it, so that even several of them do not stop the others.
  */
 final class SharedBudget {
 
@@ -21,29 +24,38 @@ final class SharedBudget {
     private final boolean hasNamespaces;
     private final Map<Integer, Long> byTopic = new HashMap<>();
     private final Map<String, Long> byNamespace = new HashMap<>();
+    private final Map<String, Long> countedByNamespace = new HashMap<>();
     private final long total;
 
     /** @param hasNamespaces whether the cluster has isolated namespaces; if not, nothing is held back for them */
     SharedBudget(long budget, boolean hasNamespaces, List<Use> uses) {
         this.budget = budget;
         this.hasNamespaces = hasNamespaces;
-        for (Use use : uses) {
-            long counted = Math.min(use.amount, partOf(namespacePartOf(budget)));
-            byTopic.put(use.topicId, counted);
-            byNamespace.merge(use.namespace, counted, Long::sum);
+        uses.stream()
+                .collect(Collectors.groupingBy(Use::namespace, Collectors.toMap(Use::topicId, Use::amount)))
+                .forEach((namespace, amounts) -> byNamespace.put(
+                        namespace, count(amounts, namespacePartOf(budget), SharedBudget::partOf, byTopic)));
+        total = count(byNamespace, budget, this::namespacePartOf, countedByNamespace);
+    }
+
+    /** Puts each amount into {@code counted}, limited to its part of what the larger ones leave. Returns their sum. */
+    private static <K> long count(Map<K, Long> amounts, long limit, LongUnaryOperator part, Map<K, Long> counted) {
+        List<Map.Entry<K, Long>> largestFirst = new ArrayList<>(amounts.entrySet());
+        largestFirst.sort(Map.Entry.<K, Long>comparingByValue().reversed());
+        long sum = 0;
+        for (Map.Entry<K, Long> each : largestFirst) {
+            long amount = Math.min(each.getValue(), part.applyAsLong(limit - sum));
+            counted.put(each.getKey(), amount);
+            sum += amount;
         }
-        total = byNamespace.values().stream().mapToLong(this::counted).sum();
+        return sum;
     }
 
     /** Returns the amount that the topic may use if no other topic changes. */
     long shareOf(int topicId, String namespace) {
         long inNamespace = byNamespace.getOrDefault(namespace, 0L);
-        long namespaceShare = namespacePartOf(budget - total + counted(inNamespace));
+        long namespaceShare = namespacePartOf(budget - total + countedByNamespace.getOrDefault(namespace, 0L));
         return partOf(namespaceShare - inNamespace + byTopic.getOrDefault(topicId, 0L));
-    }
-
-    private long counted(long inNamespace) {
-        return Math.min(inNamespace, namespacePartOf(budget));
     }
 
     private long namespacePartOf(long left) {

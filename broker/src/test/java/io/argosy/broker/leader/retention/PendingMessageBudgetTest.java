@@ -107,7 +107,9 @@ final class PendingMessageBudgetTest {
             sent += flood("shop%t" + i);
         }
 
-        assertThat(sent).isEqualTo(48);
+        assertThat(sent)
+                .as("the namespace's share, and one message for each share below its size")
+                .isEqualTo(48 + 7);
         assertThat(flood("bank%payments")).isEqualTo(9);
     }
 
@@ -120,6 +122,21 @@ final class PendingMessageBudgetTest {
 
         assertThat(flood("reminders")).isZero();
         assertThat(flood("payments")).isEqualTo(6);
+    }
+
+    @Test
+    void twoTopicsOrNamespacesAboveTheBudgetLeaveAShareForOthers() {
+        raiseTo(Feature.PENDING_BY_TOPIC);
+        for (int i = 0; i < 2 * 64; i++) {
+            var unused = hold(i % 2 == 0 ? "shop%reminders" : "bank%reminders");
+        }
+
+        assertThat(flood("shop%reminders") + flood("bank%reminders")).isZero();
+        assertThat(flood("payments")).isEqualTo(3);
+
+        pool = new ReservePool(pool.bytes(), new NamespaceReserves(Namespaces.of(List.of("shop", "bank")), Map.of()));
+        assertThat(flood("shop%reminders") + flood("bank%reminders")).isZero();
+        assertThat(flood("invoices")).isEqualTo(2);
     }
 
     @Test
