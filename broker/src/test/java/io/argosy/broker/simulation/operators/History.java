@@ -18,9 +18,8 @@ final class History {
     /** Whether another broker group was promoted with a hand-over mark of this one. */
     boolean handedOver;
 
-    /** @param sentAfterSeal whether the send began after the broker group had read the seal */
-    void acknowledged(Message message, boolean sentAfterSeal) {
-        Rule.ONE_PRIMARY.require(!sentAfterSeal, () -> "acknowledged after the seal was read: " + message);
+    void acknowledged(Message message) {
+        Rule.ONE_PRIMARY.require(!hasReadSeal, () -> "acknowledged after the seal was read: " + message);
         Rule.ONE_PRIMARY.require(!handedOver, () -> "acknowledged after a planned hand-over: " + message);
         messages.add(message);
     }

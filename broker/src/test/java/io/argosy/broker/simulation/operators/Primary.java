@@ -153,12 +153,13 @@ final class Primary implements ScheduledTaskThread {
         return site.run(new Primary(site, backup, history, membership, stateStore, raft.entries()));
     }
 
-    /** Sends a message before the leader can have replicated what it has read. */
+    /** Puts one send in flight, and starts another before the leader can have replicated what it has read. */
     private void sealRead() {
         if (!history.hasReadSeal) {
             site.log("has read the seal");
             history.hasReadSeal = true;
             delayCommits();
+            send();
             schedule(1, this::send);
         }
     }
@@ -183,18 +184,17 @@ final class Primary implements ScheduledTaskThread {
     void send() {
         int id = simulation.nextNumber();
         long millis = site.majorityMillis();
-        boolean afterSeal = history.hasReadSeal;
+
         PublishBatch batch = new PublishBatch.Builder(
                         topicId(), 0, millis, PublishBatch.ClientHash.NONE, 1, Integer.BYTES)
                 .add(ByteBuffer.allocate(Integer.BYTES).putInt(0, id), 0, Integer.BYTES, 0)
                 .build();
         proposer.propose(batch, outcome -> {
-            simulation.reachedIf(afterSeal, Outcome.SEND_REJECTED_AFTER_SEAL);
+            simulation.reachedIf(history.hasReadSeal, Outcome.SEND_REJECTED_AFTER_SEAL);
             if (outcome.isDone()) {
                 site.log("acknowledges message " + id + " in entry " + lastIndex());
                 long offset = state.queues().maxOffset(topicId(), 0) - 1;
-                simulation.recordFailureOf(
-                        () -> history.acknowledged(new Message(id, lastIndex(), offset, millis), afterSeal));
+                simulation.recordFailureOf(() -> history.acknowledged(new Message(id, lastIndex(), offset, millis)));
             }
         });
     }
