@@ -119,6 +119,7 @@ final class SuiteProgram {
                 "-Duser.home=" + userHome,
                 "-Djava.io.tmpdir=" + userHome,
                 "-Dsuite.timeoutSeconds=" + Long.getLong("argosy.scenarioTimeoutSeconds", 90),
+                "-Dfile.encoding=UTF-8",
                 "-Dsuite.concurrency=" + (LongRun.ENABLED ? 10 : 3),
                 "-Dsuite.clientLog=" + System.getProperty("argosy.clientLog", "OFF"),
                 "-cp",
@@ -136,8 +137,14 @@ final class SuiteProgram {
     }
 
     private static void compile(Path classes) throws IOException {
-        List<String> arguments = new ArrayList<>(
-                List.of("-proc:none", "-cp", classPath(Observations.CLIENT_VERSIONS.get(0)), "-d", classes.toString()));
+        List<String> arguments = new ArrayList<>(List.of(
+                "-proc:none",
+                "-encoding",
+                "UTF-8",
+                "-cp",
+                classPath(Observations.CLIENT_VERSIONS.get(0)),
+                "-d",
+                classes.toString()));
         list(Observations.FOLDER.resolve("program")).forEach(source -> arguments.add(source.toString()));
         ByteArrayOutputStream problems = new ByteArrayOutputStream();
         int exitCode =
