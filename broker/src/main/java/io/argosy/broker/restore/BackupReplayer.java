@@ -582,7 +582,11 @@ final class BackupReplayer implements Closeable {
         Progress before = progress;
         progress = new Progress(state, percent, position, loadedMillis, problem);
         if (!problem.isEmpty() && !problem.equals(before.problem)) {
-            log.error("the replay has stopped and will be retried: {}", problem);
+            if (state == RestoreState.RESTORE_STATE_FAILED) {
+                log.error("the replay has stopped and will be retried: {}", problem);
+            } else {
+                log.warn("the replay has no further entries: {}", problem);
+            }
         } else if (state != before.state && percent == 100 && problem.isEmpty()) {
             log.info(
                     "replayed the backup: 'argosy backup promote' starts the broker group time={} index={} follows={}",

@@ -282,18 +282,23 @@ final class PromotionChecks {
             return failed(
                     "the mark is in timeline " + mark.timeline() + ", but the current timeline of " + config.from()
                             + " is " + current.timeline()
-                            + ". Set restore.from to the primary's backup.url, and use the mark of"
-                            + " its latest hand-over");
+                            + ". Copy the mark from the primary's latest hand-over. If the mark is correct, set"
+                            + " restore.from to the primary's backup.url");
         }
         if (!mark.isActiveIn(current)) {
             return failed(
-                    config.from() + " does not have the mark " + mark + ": the hand-over was cancelled, or this"
-                            + " store is an outdated copy. Run 'argosy backup hand-over' again, and use the mark that it prints");
+                    config.from() + " does not have the mark " + mark + ": the mark is mistyped, its hand-over was"
+                            + " cancelled, or this store is an outdated copy. Run 'argosy backup hand-over' on the primary"
+                            + " again, and use the mark that it prints");
         }
+        String remedy = config.to().isPresent()
+                ? "For a hand-over without loss, remove restore.to and restart the brokers. To restore to "
+                        + config.to().get() + " and discard everything later, omit --expect-mark"
+                : "Remove restore.timeline if it is set, or fix the replay";
         return backup.get().restoresCurrent() && end.index() >= mark.index()
                 ? passed("the replay has reached the mark " + mark)
                 : failed("the replay ends at entry " + end.index() + " of timeline " + replayed.timeline()
-                        + ", before the mark " + mark + ". Remove restore.to and restore.timeline, or fix the replay");
+                        + ", before the mark " + mark + ". " + remedy);
     }
 
     /** For a take-over, also inspects the replicas, because they must look for a test object while it exists. */

@@ -456,8 +456,8 @@ final class PromoterTest {
     @Test
     void plannedHandOverNeedsItsOwnActiveMark() throws Exception {
         Promoter promoter = standby(Optional.empty());
-        assertRejected(promoter, expecting(SECOND, 2), "hand-over-mark", "Set restore.from");
-        assertRejected(promoter, expecting(FIRST, 2), "does not have the mark");
+        assertRejected(promoter, expecting(SECOND, 2), "hand-over-mark", "Copy the mark", "set restore.from");
+        assertRejected(promoter, expecting(FIRST, 2), "does not have the mark", "mistyped");
         PromoteStandbyRequest request = handOver();
         store.setFaults((operation, key) -> key.contains("/log/") ? Fault.DROP_REQUEST : Fault.NONE);
         assertRejected(promoter, accepting(request, PromotionLoss.NEWER_ENTRIES), "before the mark");
@@ -467,6 +467,15 @@ final class PromoterTest {
         assertThat(promoter.promote(request, OPERATOR).getEndIndex()).isEqualTo(3);
         assertThatThrownBy(() -> promoter.promote(expecting(FIRST, 4), OPERATOR))
                 .hasMessageContaining("already promoted without");
+    }
+
+    @Test
+    void restoreToATimeBeforeTheMarkNamesBothRemedies() throws Exception {
+        appendAt(MILLIS + 2_000);
+        PromoteStandbyRequest request = handOver();
+        restoreTo = Optional.of(Instant.ofEpochMilli(MILLIS + 1_000));
+
+        assertRejected(standby(Optional.empty()), request, "remove restore.to", "omit --expect-mark");
     }
 
     @Test

@@ -104,7 +104,9 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
                         + ": everything that was acknowledged is in the backup. Next, promote the standby or the"
                         + " restored cluster: argosy backup promote --admin HOST:PORT --take-over"
                         + (marked ? expected : "") + " --yes");
-        if (!marked) {
+        if (marked) {
+            common.note("note: to restore to an earlier time with restore.to, omit --expect-mark");
+        } else {
             common.note("warning: below feature level 17, a hand-over leaves no mark for the promotion to check. First"
                     + " make sure that restore.from of the standby is "
                     + rows.get(0).backup().getUrl());

@@ -143,6 +143,8 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
             if (!dryRun) {
                 checklist.announce(common::note);
                 promote(probe, groups, promotions);
+            } else if (reports.values().stream().anyMatch(report -> report.getChecksCount() > 0)) {
+                common.note("no check failed, and nothing was changed. To promote, replace --dry-run with --yes");
             }
         }
     }
@@ -192,7 +194,10 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
                 .filter(each -> !each.promotion.getWarning().isEmpty())
                 .forEach(each -> common.note("warning: broker group " + each.group + " was promoted with a loss: "
                         + ControlCharEscaper.shown(each.promotion.getWarning())));
-        if (takeOver) {
+        if (!marks.isEmpty()) {
+            common.note(
+                    "next, point the applications to this cluster, and stop the original brokers if they still run");
+        } else if (takeOver) {
             common.note(
                     "stop the original brokers if they still run: they serve clients until they have read"
                             + " the take-over from the store, and indefinitely if they cannot reach the store or their backup is diverged");

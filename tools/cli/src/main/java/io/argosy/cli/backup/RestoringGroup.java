@@ -125,8 +125,9 @@ record RestoringGroup(String name, List<Replica> replicas) {
             if (!known) {
                 // If the replica was unreachable, this repeated request throws the real error, with its exit code.
                 admin.describeAt(replica.address);
-                throw CommandFailure.rejected("the broker at " + replica.address + " is not being restored: a restore"
-                        + " needs restore.from and empty data directories on all replicas of the broker group");
+                throw CommandFailure.rejected("the broker at " + replica.address + " is not being restored. Check that"
+                        + " --admin names the standby or the restored cluster, not the primary. A restore needs"
+                        + " restore.from and empty data directories on all replicas of the broker group");
             }
         }
         groups.sort(Comparator.comparing(RestoringGroup::name));

@@ -135,10 +135,11 @@ final class BackupCommandsTest {
                 .commitIndex();
         awaitStates("archiving", "archiving");
         assertThat(run("backup", "hand-over").code()).isEqualTo(CliExitCodes.USAGE);
-        String handedOver = succeed("backup", "hand-over", "--yes").out();
+        Run handedOver = succeed("backup", "hand-over", "--yes");
+        assertThat(handedOver.err()).contains("with restore.to, omit --expect-mark");
         JournalHead head = archive().currentTimeline().orElseThrow().head();
         assertThat(head.isRestorable(acknowledgedIndex)).isTrue();
-        assertThat(handedOver)
+        assertThat(handedOver.out())
                 .contains("--take-over --expect-mark g1:" + head.timeline() + ":"
                         + head.handOverIndex().orElseThrow() + " --expect-mark g2:");
         expectFenced("handed over to another cluster");

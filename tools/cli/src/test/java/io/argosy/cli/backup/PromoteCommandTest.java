@@ -88,6 +88,7 @@ final class PromoteCommandTest {
 
         assertThat(run.code()).as(run.err()).isZero();
         assertThat(run.json().at("/items/0/result").asText()).isEqualTo("accepted");
+        assertThat(run.err()).contains("nothing was changed", "replace --dry-run with --yes");
         assertThat(promoted).isFalse();
     }
 
@@ -100,6 +101,17 @@ final class PromoteCommandTest {
 
     private static String mark(String group) {
         return group + ":" + new UUID(1, 1) + ":10";
+    }
+
+    @Test
+    void onlyATakeOverWithoutAMarkWarnsThatThePrimaryMayServeClients() throws IOException {
+        Promotion planned = PROPOSED.toBuilder().setMark(mark("g1")).build();
+        promoted.set(true);
+
+        assertThat(takeOver(PROPOSED).err()).contains("they serve clients");
+        assertThat(takeOver(planned, "--expect-mark=" + mark("g1")).err())
+                .contains("point the applications")
+                .doesNotContain("they serve clients");
     }
 
     @Test
