@@ -4,6 +4,7 @@ import io.argosy.broker.leader.access.NamespaceReserves;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.topic.TopicLimits;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.RaftNode;
 import io.argosy.raft.RaftStatus;
 import java.util.List;
@@ -82,6 +83,12 @@ public final class ReserveAllocator {
     public ReservePool lastPool() {
         long bytes = poolBytes.get();
         return new ReservePool(bytes == UNMEASURED ? TopicLimits.RESERVE_BYTES_MAX : bytes, namespaces);
+    }
+
+    /** Measures all topics now, and returns {@link ReservePool#savableBytes}. */
+    public long savableBytes(TopicView topic, long reserveBytes) {
+        return new ReservePool(poolBytes(), namespaces)
+                .savableBytes(topic, reserveBytes, backlogs.all(), overflowBytes());
     }
 
     private long overflowBytes() {

@@ -96,16 +96,46 @@ public record ReservePool(long bytes, NamespaceReserves namespaces) {
      * topics divide a budget of the pool's size.
      */
     Map<Integer, Long> refuseShares(List<TopicBacklog> backlogs) {
-        List<SharedBudget.Use> uses = backlogs.stream()
+        List<SharedBudget.Use> uses = refuseUses(backlogs);
+        SharedBudget budget = divide(bytes, uses);
+        Map<Integer, Long> shares = new HashMap<>();
+        uses.forEach(use -> shares.put(use.topicId(), budget.shareOf(use.topicId(), use.namespace())));
+        return shares;
+    }
+
+    private List<SharedBudget.Use> refuseUses(List<TopicBacklog> backlogs) {
+        return backlogs.stream()
                 .filter(backlog ->
                         backlog.topic().rejectsWhenFull() && backlog.topic().reserveBytes() == 0)
                 .map(backlog -> new SharedBudget.Use(
                         backlog.topic().topicId(), namespaceOf(backlog.topic()), backlog.unreadBytes()))
                 .toList();
-        SharedBudget budget = divide(bytes, uses);
-        Map<Integer, Long> shares = new HashMap<>();
-        uses.forEach(use -> shares.put(use.topicId(), budget.shareOf(use.topicId(), use.namespace())));
-        return shares;
+    }
+
+    /**
+     * Returns the unread bytes that the topic could have as a {@code refuse} topic with the given reserve: its reserve
+     * plus the free overflow space, and at least its share. The budget of {@link #refuseShares} does not count as free,
+     * because sends can fill it at any time.
+     */
+    long savableBytes(TopicView topic, long reserveBytes, List<TopicBacklog> backlogs, long overflowBytes) {
+        Map<Integer, Long> reserves =
+                fittedReserves(backlogs.stream().map(TopicBacklog::topic).toList());
+        long othersBytes = backlogs.stream()
+                .filter(other ->
+                        other.topic().rejectsWhenFull() && other.topic().topicId() != topic.topicId())
+                .mapToLong(other -> Math.max(
+                        0,
+                        other.unreadBytes()
+                                - reserves.getOrDefault(other.topic().topicId(), 0L)))
+                .sum();
+        long freeBytes = Math.max(0, overflowBytes - bytes - othersBytes);
+        if (reserveBytes == 0) {
+            return Math.max(
+                    freeBytes, divide(bytes, refuseUses(backlogs)).shareOf(topic.topicId(), namespaceOf(topic)));
+        }
+        // A raised reserve is known to fit, whereas an existing one may be reduced.
+        long fitted = Math.min(reserveBytes, reserves.getOrDefault(topic.topicId(), reserveBytes));
+        return freeBytes + (reserveBytes > topic.reserveBytes() ? reserveBytes : fitted);
     }
 
     String namespaceOf(TopicView topic) {

@@ -8,17 +8,20 @@ import io.argosy.broker.state.group.ConsumerGroupViews.FirstUnreadOffset;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -71,13 +74,34 @@ public final class TopicBacklogs {
 
     /** Measures one topic now. */
     public TopicBacklog of(TopicView topic) {
+        return measure(topic, slowest(topic, groups.unread(topic.topicId()), expired));
+    }
+
+    /**
+     * Returns the backlog that the topic would have after an offset reset; empty if no read message would become unread.
+     *
+     * @param offsets the consumer group's new offsets by queue ID; its other queues keep theirs
+     */
+    public Optional<TopicBacklog> raisedByReset(TopicView topic, String group, Map<Integer, Long> offsets) {
+        List<FirstUnreadOffset> unread = new ArrayList<>(groups.unread(topic.topicId()));
+        SlowestOffsets before = slowest(topic, unread, expired);
+        unread.removeIf(first -> first.group().equals(group) && offsets.containsKey(first.queueId()));
+        offsets.forEach((queueId, offset) -> unread.add(new FirstUnreadOffset(group, queueId, offset)));
+        // The reset is progress, so an expired consumer group counts again.
+        SlowestOffsets after = slowest(topic, unread, expired.and(name -> !name.equals(group)));
+        return IntStream.range(0, topic.queueCount()).anyMatch(id -> after.offset(id) < before.offset(id))
+                ? Optional.of(measure(topic, after))
+                : Optional.empty();
+    }
+
+    private static SlowestOffsets slowest(TopicView topic, List<FirstUnreadOffset> offsets, Predicate<String> ignored) {
         SlowestOffsets slowest = new SlowestOffsets(topic);
-        groups.unread(topic.topicId()).stream()
-                .filter(unread -> !expired.test(unread.group()))
+        offsets.stream()
+                .filter(unread -> !ignored.test(unread.group()))
                 .collect(Collectors.groupingBy(FirstUnreadOffset::group, TreeMap::new, Collectors.toList()))
                 .values()
                 .forEach(slowest::add);
-        return measure(topic, slowest);
+        return slowest;
     }
 
     /** Measures all topics now. They are sorted by name, and followed by the deleted topics that can be restored. */

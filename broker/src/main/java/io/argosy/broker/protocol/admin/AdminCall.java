@@ -56,6 +56,11 @@ final class AdminCall<A> {
         return answers;
     }
 
+    /** Unlike {@link AdminCaller#current}, this is callable from any thread. */
+    AdminCaller caller() {
+        return operator;
+    }
+
     void respond(A answer) {
         AdminResponses.respond(answers, answer);
     }

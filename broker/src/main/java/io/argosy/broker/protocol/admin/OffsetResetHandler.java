@@ -47,6 +47,10 @@ record OffsetResetHandler(AdminDependencies parts) {
                 }
             }
         }
+        var admission = new RefuseBacklogAdmission(parts, call.caller());
+        if (call.failsPrecondition(admission.resetProblem(topic.get(), request.getGroup(), offsets))) {
+            return;
+        }
         if (request.getDryRun() || offsets.isEmpty()) {
             call.respond(response.build());
             return;

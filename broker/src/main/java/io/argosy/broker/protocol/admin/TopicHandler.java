@@ -277,7 +277,13 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
         long changedMillis = call.changeTime(request.getChangedMillis(), now);
         var configure = new ConfigureTopic(
                 now, request.getName(), settings.changedAt(changedMillis).withGrace(old));
-        call.change(configure, TopicCommandOutcome.class, outcome -> altered(outcome, now, tooOld));
+        var admission = new RefuseBacklogAdmission(parts, call.caller());
+        call.onLeader(() -> {
+            Optional<TopicView> topic = parts.topics().topic(request.getName());
+            if (!call.failsPrecondition(topic.flatMap(found -> admission.alterProblem(found, settings)))) {
+                call.change(configure, TopicCommandOutcome.class, outcome -> altered(outcome, now, tooOld));
+            }
+        });
     }
 
     /** Counts the topic's messages that were stored before the given time. */

@@ -118,7 +118,9 @@ record UndeleteHandler(AdminDependencies parts, InstantSource clock) {
                             : UndeleteResponse.newBuilder().setStatus(status).build());
             return;
         }
-        if (call.failsPrecondition(new TopicReserveAdmission(parts).undeleteProblem(deleted.get(), name))) {
+        if (call.failsPrecondition(new TopicReserveAdmission(parts)
+                .undeleteProblem(deleted.get(), name)
+                .or(() -> new RefuseBacklogAdmission(parts, call.caller()).undeleteProblem(deleted.get())))) {
             return;
         }
         SortedMap<String, SortedSet<String>> pulling = withOtherOffsets(deleted.get(), request);

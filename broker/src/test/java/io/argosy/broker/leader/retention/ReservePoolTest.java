@@ -357,4 +357,21 @@ class ReservePoolTest {
         assertThat(topics)
                 .allMatch(topic -> allocation.isProtected(topic.id) == (allocation.shareBytes(topic.id) >= 1000));
     }
+
+    @Test
+    void aTopicCanSaveItsReserveAndTheFreeOverflowSpaceOrAtLeastItsShare() {
+        Topic own = new Topic("own", 700);
+        Topic other = new Topic("other", 2100);
+        own.whenFull = REFUSE;
+        other.whenFull = REFUSE;
+        other.reserve = 100;
+        List<TopicBacklog> backlogs = List.of(own.backlog(), other.backlog(), new Topic("deletable", 9000).backlog());
+        TopicView topic = own.backlog().topic();
+        ReservePool pool = new ReservePool(POOL, NamespaceReserves.NONE);
+
+        assertThat(pool.savableBytes(topic, 0, backlogs, 8000)).isEqualTo(8000 - POOL - 2000);
+        assertThat(pool.savableBytes(topic, 300, backlogs, 8000)).isEqualTo(300 + 8000 - POOL - 2000);
+        assertThat(pool.savableBytes(topic, 0, backlogs, 0)).isEqualTo(POOL * 3 / 4);
+        assertThat(pool.savableBytes(topic, 300, backlogs, 0)).isEqualTo(300);
+    }
 }

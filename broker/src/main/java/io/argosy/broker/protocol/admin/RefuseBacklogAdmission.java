@@ -1,0 +1,60 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.leader.retention.ByteSizes;
+import io.argosy.broker.leader.retention.TopicBacklog;
+import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.TopicReserve;
+import io.argosy.broker.state.command.TopicSettings;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.access.AccessPermission.Action;
+import io.argosy.wire.access.AccessPermission.Resource;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Checks the admin requests that raise a {@code refuse} topic's unread bytes beyond its reserve. A backlog that cannot be
+ * saved blocks the trim for all topics, so only a caller that may manage the cluster can create one. Each method returns
+ * the reason to reject the request. Call them on the leader; they may block on the state store.
+ */
+record RefuseBacklogAdmission(AdminDependencies parts, AdminCaller caller) {
+
+    Optional<String> alterProblem(TopicView topic, TopicSettings change) {
+        long reserveBytes = change.reserve().map(TopicReserve::bytes).orElse(topic.reserveBytes());
+        boolean raises = !topic.rejectsWhenFull() || reserveBytes < topic.reserveBytes();
+        return raises && appliesTo(change.whenFull().orElse(topic.whenFull()))
+                ? problem(parts.leading().backlogs().of(topic), reserveBytes, "Consume or skip messages first, or ask")
+                : Optional.empty();
+    }
+
+    Optional<String> resetProblem(TopicView topic, String group, Map<Integer, Long> offsets) {
+        return appliesTo(topic.whenFull())
+                ? parts.leading()
+                        .backlogs()
+                        .raisedByReset(topic, group, offsets)
+                        .flatMap(after -> problem(after, topic.reserveBytes(), "Choose a later position, or ask"))
+                : Optional.empty();
+    }
+
+    Optional<String> undeleteProblem(TopicView deleted) {
+        return appliesTo(deleted.whenFull())
+                ? problem(parts.leading().backlogs().of(deleted), deleted.reserveBytes(), "Ask")
+                : Optional.empty();
+    }
+
+    private boolean appliesTo(FullLogPolicy whenFull) {
+        return whenFull == FullLogPolicy.REFUSE
+                && parts.state().features().isOn(Feature.RESERVES)
+                && !caller.may(Action.MANAGE, Resource.CLUSTER, "");
+    }
+
+    private Optional<String> problem(TopicBacklog after, long reserveBytes, String nextStep) {
+        long limitBytes = parts.leading().reserves().savableBytes(after.topic(), reserveBytes);
+        return after.unreadBytes() <= limitBytes
+                ? Optional.empty()
+                : Optional.of("topic " + after.topic().name() + " would have " + ByteSizes.format(after.unreadBytes())
+                        + " of unread messages with --when-full refuse, but broker group " + parts.groupName()
+                        + " can keep only " + ByteSizes.format(limitBytes) + " of them without blocking other topics. "
+                        + nextStep + " a user that may manage the cluster to make this change");
+    }
+}

@@ -1,0 +1,194 @@
+package io.argosy.broker;
+
+import static io.argosy.server.remoting.RemotingSocket.SEND;
+import static io.argosy.server.remoting.RemotingSocket.sendFields;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.broker.RpcAuthorizationMatrixTest.Who;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.ConfigureGroupRequest;
+import io.argosy.proto.v1.DeleteTopicRequest;
+import io.argosy.proto.v1.Grant;
+import io.argosy.proto.v1.GrantedAction;
+import io.argosy.proto.v1.SeekGroupRequest;
+import io.argosy.proto.v1.UndeleteRequest;
+import io.argosy.proto.v1.User;
+import io.argosy.proto.v1.WhenFull;
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.storage.FileSystemDisk;
+import io.argosy.raft.storage.ForwardingDisk;
+import io.argosy.server.remoting.RemotingSocket;
+import io.argosy.wire.auth.ClusterSecret;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
+import io.grpc.stub.MetadataUtils;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A tenant's admin requests on topics of 5 MiB, in a broker group whose overflow space is 4 MiB. */
+class RefuseBacklogAdmissionTest {
+
+    private static final long LOG_BYTES = 40 << 20;
+    private static final int RESET_OFFSETS = 222;
+    private static final Who TENANT = Who.WRITER;
+    private static final String GROUP = "billing";
+
+    private static LocalCluster cluster;
+    private static ManagedChannel channel;
+
+    @BeforeAll
+    static void start(@TempDir Path folder) throws Exception {
+        var storage = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, LOG_BYTES);
+        var smallDisk = new ForwardingDisk(new FileSystemDisk()) {
+            @Override
+            public long usableBytes(Path any) {
+                return LOG_BYTES;
+            }
+        };
+        cluster = LocalCluster.create(folder, 1, RaftConfig.ReplicationLimits.DEFAULT, storage, smallDisk);
+        await().until(() -> cluster.broker(1).leading().state().features().isOn(Feature.RESERVES));
+        ClusterSettings.Builder settings = AccessSettings.withUsers(
+                ClusterSecret.load(cluster.secretFile),
+                RpcAuthorizationMatrixTest.SECRET,
+                List.of(
+                        User.newBuilder().setName(Who.SUPERUSER.name()).setSuperuser(true),
+                        User.newBuilder().setName(TENANT.name())));
+        for (String resource : List.of("topic:*", "group:*")) {
+            for (var action : List.of(GrantedAction.GRANTED_ACTION_MANAGE, GrantedAction.GRANTED_ACTION_SUBSCRIBE)) {
+                settings.addGrants(Grant.newBuilder()
+                        .setUser(TENANT.name())
+                        .setAction(action)
+                        .setResource(resource));
+            }
+        }
+        new SharedTable(cluster).replace(settings.build());
+        channel = ManagedChannelBuilder.forTarget(
+                        cluster.broker(1).clientAddress().toString())
+                .usePlaintext()
+                .build();
+        var group = ConfigureGroupRequest.newBuilder().setName(GROUP).setCreate(true);
+        assertAccepted(as(TENANT).configureGroup(group.build()).getStatus());
+    }
+
+    @AfterAll
+    static void stop() {
+        channel.shutdownNow();
+        cluster.close();
+    }
+
+    @Test
+    void aChangeToRefuseIsRejectedUntilTheBacklogIsSmall() throws IOException {
+        fill("changed");
+        assertAccepted(seek(TENANT, to("changed", 0)));
+
+        assertRejected(alter(TENANT, toRefuse("changed")));
+
+        assertAccepted(seek(TENANT, to("changed", 20)));
+        assertAccepted(alter(TENANT, toRefuse("changed")));
+    }
+
+    @Test
+    void aLargeResetIsRejectedInADryRunAndOverRemotingToo() throws IOException {
+        fill("reset");
+        assertAccepted(seek(TENANT, to("reset", 20)));
+        assertAccepted(alter(TENANT, toRefuse("reset")));
+
+        assertRejected(seek(TENANT, to("reset", 0).setDryRun(true)));
+        assertRejected(seek(TENANT, to("reset", 0)));
+        try (RemotingSocket mqadmin = connect(TENANT)) {
+            assertThat(mqadmin.call(RESET_OFFSETS, Map.of("group", GROUP, "topic", "reset", "timestamp", "0"), "")
+                            .remark())
+                    .contains("manage the cluster");
+        }
+
+        assertAccepted(seek(TENANT, to("reset", 19)));
+        assertAccepted(seek(Who.SUPERUSER, to("reset", 0)));
+        // A backlog that is already too large prevents no change that leaves it the same or smaller.
+        assertAccepted(seek(TENANT, to("reset", 1)));
+        assertAccepted(alter(TENANT, toRefuse("reset")));
+        assertAccepted(seek(TENANT, to("reset", 20)));
+    }
+
+    @Test
+    void aLowerReserveAndAnUndeleteAreRejected() throws IOException {
+        fill("restored");
+        assertAccepted(alter(Who.SUPERUSER, toRefuse("restored").setReserveBytes(2 << 20)));
+        int id = cluster.broker(1)
+                .leading()
+                .state()
+                .topics()
+                .topic("restored")
+                .orElseThrow()
+                .topicId();
+
+        assertRejected(
+                alter(TENANT, AlterTopicRequest.newBuilder().setName("restored").setReserveBytes(0)));
+
+        assertAccepted(as(TENANT)
+                .deleteTopic(DeleteTopicRequest.newBuilder().setName("restored").build())
+                .getStatus());
+        var undelete = UndeleteRequest.newBuilder().setName("restored").setId(id);
+        assertRejected(as(TENANT).undeleteTopic(undelete.build()).getStatus());
+        assertRejected(
+                as(TENANT).undeleteTopic(undelete.setDryRun(true).build()).getStatus());
+        assertAccepted(as(Who.SUPERUSER).undeleteTopic(undelete.build()).getStatus());
+    }
+
+    /** Sends 20 messages of 256 KiB to one queue. */
+    private static void fill(String topic) throws IOException {
+        try (RemotingSocket producer = connect(Who.SUPERUSER)) {
+            for (int i = 0; i < 20; i++) {
+                var response = producer.call(SEND, sendFields(topic, "queueId", "0"), "x".repeat(256 << 10));
+                assertThat(response.code()).as(response.remark()).isZero();
+            }
+        }
+    }
+
+    private static RemotingSocket connect(Who who) throws IOException {
+        return new RemotingSocket(
+                cluster.broker(1).clientAddress().port(), who.name(), RpcAuthorizationMatrixTest.SECRET);
+    }
+
+    private static AdminBlockingStub as(Who who) {
+        return AdminGrpc.newBlockingStub(channel)
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(RpcAuthorizationMatrixTest.headers(who)));
+    }
+
+    private static SeekGroupRequest.Builder to(String topic, long offset) {
+        return SeekGroupRequest.newBuilder().setGroup(GROUP).setTopic(topic).setOffset(offset);
+    }
+
+    private static AdminStatus seek(Who who, SeekGroupRequest.Builder request) {
+        return as(who).seekGroup(request.build()).getStatus();
+    }
+
+    private static AlterTopicRequest.Builder toRefuse(String topic) {
+        return AlterTopicRequest.newBuilder().setName(topic).setWhenFull(WhenFull.WHEN_FULL_REFUSE);
+    }
+
+    private static AdminStatus alter(Who who, AlterTopicRequest.Builder request) {
+        return as(who).alterTopic(request.build()).getStatus();
+    }
+
+    private static void assertAccepted(AdminStatus status) {
+        assertThat(status.getCode()).as("%s", status).isEqualTo(AdminCode.ADMIN_CODE_OK);
+    }
+
+    private static void assertRejected(AdminStatus status) {
+        assertThat(status.getCode()).as("%s", status).isEqualTo(AdminCode.ADMIN_CODE_FAILED_PRECONDITION);
+        assertThat(status.getMessage()).contains("of unread messages", "manage the cluster");
+    }
+}
