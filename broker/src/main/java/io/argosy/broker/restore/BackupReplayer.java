@@ -285,7 +285,7 @@ final class BackupReplayer implements Closeable {
         }
         Timeline timeline = chooseTimeline();
         RestorePlan plan = plan(timeline);
-        long limit = config.to().isPresent() ? plan.end().index() : Long.MAX_VALUE;
+        long limit = lastIndexToReplay(plan);
         if (!hasDataUpTo(limit)
                 || (!config.salvage() && file.record().getLostCount() > 0)
                 || !continues(timeline)
@@ -321,10 +321,11 @@ final class BackupReplayer implements Closeable {
                                     : ""));
         }
         install(timeline, plan, lostIndex);
-        read(
-                timeline,
-                config.to().isPresent() ? plan.end().index() : Long.MAX_VALUE,
-                plan.end().index());
+        read(timeline, lastIndexToReplay(plan), plan.end().index());
+    }
+
+    private long lastIndexToReplay(RestorePlan plan) {
+        return config.to().isPresent() ? plan.end().index() : Long.MAX_VALUE;
     }
 
     private Pass read(Timeline timeline, long limit, long endIndex) throws IOException {
