@@ -94,6 +94,18 @@ final class Journal {
         return store.exists(layout.record(number));
     }
 
+    /** Returns false if the store has lost the record, even if another record, such as a seal, has taken its number. */
+    boolean contains(JournalRecord record) throws IOException {
+        try {
+            return find(record.number())
+                    .filter(stored -> stored.hash().equals(record.hash()))
+                    .isPresent();
+        } catch (DamagedObjectException e) {
+            // The scrub reports the damage, and later records remain restorable from the next checkpoint.
+            return true;
+        }
+    }
+
     Optional<JournalRecord> find(long number) throws IOException {
         String key = layout.record(number);
         Optional<ByteBuffer> content = store.find(key);

@@ -270,7 +270,7 @@ public final class JournalWriter {
         headCheckedMillis = OptionalLong.empty();
         // An emptied store would accept the new record, although nothing could be restored from it. The preceding
         // record may also be gone because another writer has continued the journal and expired that record.
-        if (!journal.has(head.number())) {
+        if (!journal.contains(head.record())) {
             if (refresh().number() == head.number()) {
                 throw new LostJournalException(layout.record(head.number()));
             }

@@ -63,6 +63,22 @@ class JournalWriterTest {
     }
 
     @Test
+    void writerStopsAtASealThatTookTheNumberOfItsLostRecord() throws IOException {
+        Journal journal = sample.timeline().journal();
+        JournalWriter sealer = secondWriter();
+        assertThat(commit(sealer, "a", 3, timeOf(3))).isEqualTo(CommitResult.COMMITTED);
+        sample.writer.refresh();
+        sample.append(5);
+        store.delete(journal.layout().record(sample.writer.head().number()));
+        Seal seal = new Seal(Seal.Reason.TAKE_OVER, new UUID(9, 9), timeOf(3));
+        assertThat(sealer.commitSeal(seal)).isEqualTo(CommitResult.COMMITTED);
+
+        assertThatThrownBy(() -> sample.append(8)).isInstanceOf(LostJournalException.class);
+
+        assertThat(sample.timeline().head().seal()).contains(seal);
+    }
+
+    @Test
     void timelineWhoseUsersAreMissingCanBeForked() throws IOException {
         sample.append(5).checkpoint(5, 1).users(5, "alice");
         store.delete(

@@ -64,7 +64,7 @@ class PlantedBugDetectionTest {
                         "leader/retention/LogRetention.java",
                         "Math.min(copiedIndex, deletableIndex)",
                         "Math.min(copiedIndex, archivedIndex)",
-                        89_628),
+                        358_428),
                 new Fault(
                         Rule.BACKUP_GAP,
                         "later trims do not extend a gap",

@@ -8,6 +8,7 @@ import io.argosy.archive.ObjectStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -25,12 +26,15 @@ final class ObservedStore {
     private static final String JOURNAL = "/journal/";
     private static final Pattern CHUNK_KEY = Pattern.compile("/log/\\d{19}-(\\d{19})-");
 
+    private record Commit(String key, History writer, long uploadedBefore) {}
+
     private final Simulation simulation;
     private final String url;
     private final InMemoryStore objects = new InMemoryStore();
     private final Map<String, History> writerOfTimeline = new HashMap<>();
     private final NavigableMap<Long, History> writerSinceMillis = new TreeMap<>();
     private final Map<History, Long> uploadedIndexes = new HashMap<>();
+    private final List<Commit> commits = new ArrayList<>();
     private final Set<String> sealKeys = new HashSet<>();
     private final Set<String> damagedKeys = new HashSet<>();
 
@@ -107,6 +111,7 @@ final class ObservedStore {
         private final StoreNetwork network;
         private final Optional<History> primary;
         private final Runnable sealRead;
+        private int commitsAtLastListing;
 
         Client(StoreNetwork network, Optional<History> primary, Runnable sealRead) {
             this.network = network;
@@ -131,8 +136,15 @@ final class ObservedStore {
             if (primary.isEmpty()) {
                 simulation.log(url + " is sealed by " + key);
                 sealKeys.add(key);
+                // A record that is both written and lost while the seal is in flight cannot be seen, so it is no
+                // upload.
+                commits.stream()
+                        .skip(commitsAtLastListing)
+                        .filter(commit -> commit.key().equals(key))
+                        .forEach(lost -> uploadedIndexes.put(lost.writer(), lost.uploadedBefore()));
                 return;
             }
+            commits.add(new Commit(key, primary.get(), uploadedIndex(primary.get())));
             if (writerOfTimeline.putIfAbsent(timelineOf(key), primary.get()) == null) {
                 simulation.log(url + " has the new timeline " + timelineOf(key));
                 writerSinceMillis.put(simulation.millis(), primary.get());
@@ -160,6 +172,7 @@ final class ObservedStore {
         @Override
         public List<ListedObject> list(String directory, String afterKey, int limit) throws IOException {
             network.transmit(false);
+            commitsAtLastListing = commits.size();
             return objects.list(directory, afterKey, limit);
         }
 
