@@ -116,7 +116,7 @@ final class ClassicClient implements AutoCloseable {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(TestCluster.JVM_FLAGS);
-        // The test talks to the program in UTF-8, whatever the locale is.
+        // The test talks to the program in UTF-8 in every locale.
         command.addAll(List.of("-Dfile.encoding=UTF-8", "-Dstdout.encoding=UTF-8"));
         command.add("-Dcom.rocketmq.remoting.client.connect.timeout=" + TestCluster.REQUEST_TIMEOUT.toMillis());
         command.addAll(List.of(arguments));

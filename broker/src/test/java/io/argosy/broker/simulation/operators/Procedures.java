@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Follows the manual from whatever state earlier mistakes have left, and checks {@link Rule#CORRECT_PROCEDURE_SUCCEEDS}.
+ * Follows the manual from any state that earlier mistakes have left, and checks {@link Rule#CORRECT_PROCEDURE_SUCCEEDS}.
  * A minority of the clocks may be wrong meanwhile.
  */
 final class Procedures {
