@@ -100,7 +100,7 @@ final class ApplyCommandTest {
                 "user create root --superuser --secret-from " + secret,
                 "user create app --remoting-admin false",
                 "user alter app --disabled true --bytes-in 1 --messages-in 2 --bytes-out 3 --messages-out 4"
-                        + " --connections 5 --topics 6 --groups 7 --certificates-since 2026-01-31T12:00:00Z",
+                        + " --connections 5 --topics 6 --groups 7 --queues 8 --certificates-since 2026-01-31T12:00:00Z",
                 "acl grant app publish topic:shop%*",
                 "acl grant * describe cluster",
                 "cluster access log")) {
@@ -168,6 +168,7 @@ final class ApplyCommandTest {
                     connections: 5
                     topics: 6
                     groups: 7
+                    queues: 8
                   root:
                     superuser: true
                     disabled: false
