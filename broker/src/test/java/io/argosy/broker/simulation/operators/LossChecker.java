@@ -86,8 +86,9 @@ final class LossChecker {
             return Optional.of(Outcome.LOST_AFTER_RESTORE_TIME);
         }
         // A copy does not stop the uploads, so it may lack those that arrive while the command runs.
-        long uploadedIndex =
-                request.getTakeOver() || expected.isEmpty() ? store.uploadedIndex(original) : uploadedAtStart;
+        long uploadedIndex = Math.min(
+                store.uploadedIndex(original),
+                request.getTakeOver() || expected.isEmpty() ? Long.MAX_VALUE : uploadedAtStart);
         return message.index() > uploadedIndex ? Optional.of(Outcome.LOST_WITHOUT_UPLOAD) : Optional.empty();
     }
 

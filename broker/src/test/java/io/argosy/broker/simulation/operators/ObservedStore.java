@@ -83,6 +83,7 @@ final class ObservedStore {
             if (simulation.oneIn(2)) {
                 simulation.log(url + " loses " + key);
                 objects.delete(key);
+                forgetErasedCommits();
             } else {
                 simulation.log(url + " corrupts " + key);
                 byte[] bytes = objects.get(key, 0, ObjectStore.OBJECT_BYTES_MAX).orElseThrow();
@@ -91,6 +92,20 @@ final class ObservedStore {
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
+        }
+    }
+
+    /** A store that has lost both its newest record and that record's head marker is as if the commit had never arrived. */
+    private void forgetErasedCommits() {
+        Set<String> keys = Set.copyOf(objects.keys());
+        Set<History> writersWithLaterCommit = new HashSet<>();
+        for (int i = commits.size() - 1; i >= 0; i--) {
+            Commit commit = commits.get(i);
+            if (keys.contains(commit.key()) || keys.contains(commit.key().replace(JOURNAL, "/head/"))) {
+                writersWithLaterCommit.add(commit.writer());
+            } else if (!writersWithLaterCommit.contains(commit.writer())) {
+                uploadedIndexes.put(commit.writer(), commit.uploadedBefore());
+            }
         }
     }
 
