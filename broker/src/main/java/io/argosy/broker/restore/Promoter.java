@@ -168,7 +168,7 @@ record Promoter(
     private void requireReplayed(Progress progress) throws PromotionRejectedException {
         if (progress.state() == RestoreState.RESTORE_STATE_FAILED
                 && (dependencies.config().to().isPresent()
-                        || progress.position().isEmpty())) {
+                        || progress.position().map(LogPosition::index).orElse(0L) == 0)) {
             throw rejected("the replay has stopped: " + progress.problem(), false);
         }
         if (progress.state() == RestoreState.RESTORE_STATE_REPLAYING

@@ -59,6 +59,13 @@ class OperatorSeedsTest {
     }
 
     @Test
+    void aSalvageThatFindsNothingIsNotPromoted() {
+        assertThat(runWithoutViolation(36_983_680).describe())
+                .contains("as a salvage", "the replay has stopped")
+                .doesNotContain("is promoted at entry 0 ");
+    }
+
+    @Test
     void sameSeedGivesTheSameRun() {
         assertThat(runWithoutViolation(1)).isEqualTo(runWithoutViolation(1));
     }
