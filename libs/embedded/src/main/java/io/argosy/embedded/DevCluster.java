@@ -303,6 +303,11 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
         return new DevBackup(groups, limitBytes, notes);
     }
 
+    /** Like {@link #restore(Path, DevPorts, Instant, List, Consumer)}, but accepts no loss. */
+    public static Path restore(Path folder, DevPorts ports, Instant time, Consumer<String> progress) {
+        return restore(folder, ports, time, List.of(), progress);
+    }
+
     /**
      * Restores a stopped cluster to an earlier time from its backup. The next {@link #start} runs the cluster with the
      * restored data.
