@@ -5,7 +5,7 @@ import java.util.List;
 
 /** The messages that one broker group has acknowledged or was restored with, and whether it may acknowledge more. */
 final class History {
-    /** @param millis when the message was sent, by the majority of its site's clocks */
+    /** @param millis when the message was sent, or the time of its site if most of the clocks there are ahead */
     record Message(int id, long index, long offset, long millis) {}
 
     final List<Message> messages = new ArrayList<>();

@@ -1,12 +1,14 @@
 package io.argosy.broker.simulation.operators;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertAll;
 
 import io.argosy.raft.sim.SilentReplicas;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
@@ -47,9 +49,12 @@ class OperatorSeedsTest {
     @Timeout(value = 30, unit = TimeUnit.MINUTES)
     void noSeedViolatesARuleAndALongRunReachesEveryOutcome() {
         long first = Long.getLong("argosy.firstSeed", 1);
-        Set<Outcome> reached = LongStream.range(first, first + SEEDS)
+        List<Simulation.Result> results = LongStream.range(first, first + SEEDS)
                 .parallel()
-                .mapToObj(this::runWithoutViolation)
+                .mapToObj(seed -> Simulation.run(seed, PlantedBug.NONE, directory))
+                .toList();
+        assertAll(results.stream().map(result -> () -> requireNoViolation(result)));
+        Set<Outcome> reached = results.stream()
                 .flatMap(result -> result.outcomes().stream())
                 .collect(Collectors.toCollection(TreeSet::new));
 
@@ -99,7 +104,10 @@ class OperatorSeedsTest {
     }
 
     private Simulation.Result runWithoutViolation(long seed) {
-        Simulation.Result result = Simulation.run(seed, PlantedBug.NONE, directory);
+        return requireNoViolation(Simulation.run(seed, PlantedBug.NONE, directory));
+    }
+
+    private static Simulation.Result requireNoViolation(Simulation.Result result) {
         if (result.failure().isPresent()) {
             throw new AssertionError(result.describe(), result.failure().get());
         }

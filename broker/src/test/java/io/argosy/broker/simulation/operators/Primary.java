@@ -184,6 +184,7 @@ final class Primary implements ScheduledTaskThread {
     void send() {
         int id = simulation.nextNumber();
         long millis = site.majorityMillis();
+        long sentMillis = Math.max(millis, simulation.millis());
 
         PublishBatch batch = new PublishBatch.Builder(
                         topicId(), 0, millis, PublishBatch.ClientHash.NONE, 1, Integer.BYTES)
@@ -194,7 +195,8 @@ final class Primary implements ScheduledTaskThread {
             if (outcome.isDone()) {
                 site.log("acknowledges message " + id + " in entry " + lastIndex());
                 long offset = state.queues().maxOffset(topicId(), 0) - 1;
-                simulation.recordFailureOf(() -> history.acknowledged(new Message(id, lastIndex(), offset, millis)));
+                simulation.recordFailureOf(
+                        () -> history.acknowledged(new Message(id, lastIndex(), offset, sentMillis)));
             }
         });
     }
