@@ -13,6 +13,9 @@ final class History {
     /** The last log entry that retention has deleted. */
     long trimIndex;
 
+    /** When the take-over of this broker group began, or 0 if it did not take over. */
+    long tookOverMillis;
+
     boolean hasReadSeal;
 
     /** Whether another broker group was promoted with a hand-over mark of this one. */

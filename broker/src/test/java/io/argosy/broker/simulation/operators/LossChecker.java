@@ -25,6 +25,7 @@ final class LossChecker {
     private final Optional<History> expected;
 
     private final long uploadedAtStart;
+    private final long startMillis;
 
     LossChecker(
             Simulation simulation,
@@ -36,6 +37,7 @@ final class LossChecker {
         this.store = settings.from();
         this.request = request;
         this.mark = mark;
+        this.startMillis = simulation.millis();
         this.toMillis = settings.to().map(Instant::toEpochMilli).orElse(Long.MAX_VALUE);
         // If the sites have disagreed about the time, a time does not identify a broker group.
         this.expected = mark.map(Primary.Mark::author)
@@ -48,7 +50,8 @@ final class LossChecker {
     void check(PromotionReport printed, Promotion promotion, Primary promoted) {
         History replayed = store.writerOf(promotion.getTimeline());
         replayed.messages.stream().filter(promoted::stores).forEach(promoted.history.messages::add);
-        History original = expected.orElse(replayed);
+        promoted.history.tookOverMillis = request.getTakeOver() ? startMillis : 0;
+        History original = wasSuccessorAtRestoreTime(replayed) ? replayed : expected.orElse(replayed);
         for (Message message : original.messages) {
             if (!promoted.history.messages.contains(message)) {
                 Optional<Outcome> reason = whyMissing(message, original, printed);
@@ -64,6 +67,14 @@ final class LossChecker {
         Rule.NO_SILENT_LOSS.require(
                 !settings.smallDisk() || isAnnounced(printed, PromotionLoss.OLDEST_MESSAGES),
                 () -> "the restored log fills a disk, so retention deletes messages");
+    }
+
+    /** A broker group is the primary from its take-over on, which is shortly before the store has its timeline. */
+    private boolean wasSuccessorAtRestoreTime(History replayed) {
+        return mark.isEmpty()
+                && replayed.tookOverMillis > 0
+                && replayed.tookOverMillis <= toMillis
+                && store.beganAfter(replayed, toMillis);
     }
 
     private Optional<Outcome> whyMissing(Message message, History original, PromotionReport printed) {

@@ -56,6 +56,10 @@ final class ObservedStore {
         return Optional.ofNullable(writerSinceMillis.floorEntry(millis)).map(Map.Entry::getValue);
     }
 
+    boolean beganAfter(History writer, long millis) {
+        return !writerSinceMillis.headMap(millis, true).containsValue(writer);
+    }
+
     /** Returns the highest log index of the broker group that a journal record has listed. */
     long uploadedIndex(History writer) {
         return uploadedIndexes.getOrDefault(writer, 0L);
