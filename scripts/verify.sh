@@ -68,6 +68,9 @@ options=("${defaults[@]}" ${seed:+"-Dargosy.firstSeed=$seed"} ${options[@]+"${op
 
 . scripts/toolchain.sh
 ensure_toolchain
+# Like the servers, the tests need a locale in which the JVM can encode every file name.
+. scripts/jvm.sh
+speak_utf8 || true
 logs=target/verify
 mkdir -p "$logs"
 rm -f "$logs"/*.passed
