@@ -42,8 +42,7 @@ public record ReservePool(long bytes, NamespaceReserves namespaces) {
      * @param overflowBytes the space outside the pool for {@code refuse} topics; at least the size of the pool is used
      */
     public ReserveAllocation allocate(List<TopicBacklog> backlogs, IntToLongFunction savedBytes, long overflowBytes) {
-        Map<Integer, Long> reserves =
-                fittedReserves(backlogs.stream().map(TopicBacklog::topic).toList());
+        Map<Integer, Long> reserves = fittedReservesOf(backlogs);
         return new ReserveAllocation(
                 true,
                 bytes,
@@ -87,6 +86,10 @@ public record ReservePool(long bytes, NamespaceReserves namespaces) {
         return reserves;
     }
 
+    private Map<Integer, Long> fittedReservesOf(List<TopicBacklog> backlogs) {
+        return fittedReserves(backlogs.stream().map(TopicBacklog::topic).toList());
+    }
+
     SharedBudget divide(long budget, List<SharedBudget.Use> uses) {
         return new SharedBudget(budget, !namespaces.namespaces().isEmpty(), uses);
     }
@@ -118,8 +121,7 @@ public record ReservePool(long bytes, NamespaceReserves namespaces) {
      * because sends can fill it at any time.
      */
     long savableBytes(TopicView topic, long reserveBytes, List<TopicBacklog> backlogs, long overflowBytes) {
-        Map<Integer, Long> reserves =
-                fittedReserves(backlogs.stream().map(TopicBacklog::topic).toList());
+        Map<Integer, Long> reserves = fittedReservesOf(backlogs);
         long othersBytes = backlogs.stream()
                 .filter(other ->
                         other.topic().rejectsWhenFull() && other.topic().topicId() != topic.topicId())
