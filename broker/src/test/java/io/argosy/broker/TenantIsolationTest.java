@@ -23,6 +23,7 @@ import io.argosy.proto.v1.FoundMessage;
 import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.GrantedAction;
 import io.argosy.proto.v1.ListChangesRequest;
+import io.argosy.proto.v1.ListChangesResponse;
 import io.argosy.proto.v1.NoteKind;
 import io.argosy.proto.v1.NotedChange;
 import io.argosy.proto.v1.PurgeTopicRequest;
@@ -42,9 +43,13 @@ import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -259,6 +264,38 @@ final class TenantIsolationTest {
                 .hasValueSatisfying(error -> assertThat(error.text()).contains("quota queues: 1000000"));
         assertThat(uses.reserveQueues(() -> new AuthenticationResult(Who.MANAGER.name(), ""), "large", 1_000_001))
                 .isEmpty();
+    }
+
+    @Test
+    void everyGrantAndRevocationOfALargeChangeIsAuditedWithItsOutcome() {
+        ClusterSettings.Builder larger = settings().toBuilder();
+        Set<String> expected = new HashSet<>();
+        for (int i = 0; i < 4000; i++) {
+            String topic = "topic:" + "t".repeat(110) + i;
+            larger.addGrants(grant("viewer", GRANTED_ACTION_PUBLISH, topic));
+            expected.addAll(List.of("grant viewer publish " + topic, "revoke viewer publish " + topic));
+        }
+        assertOk(one.admin()
+                .replaceSettings(AccessSettings.replacement(larger.build(), 2))
+                .getStatus());
+        assertOk(one.admin()
+                .replaceSettings(AccessSettings.replacement(settings(), 3))
+                .getStatus());
+
+        await().atMost(FileConfiguredBroker.PATIENCE).untilAsserted(() -> {
+            var request = ListChangesRequest.newBuilder().addKinds(NoteKind.NOTE_KIND_RIGHTS);
+            ListChangesResponse first = one.admin().listChanges(request.build());
+            List<NotedChange> events = new ArrayList<>(first.getChangesList());
+            request.setBefore(events.get(events.size() - 1).getNumber());
+            events.addAll(one.admin().listChanges(request.build()).getChangesList());
+            events.stream()
+                    .filter(event -> event.hasOutcome() && event.getOutcome().getCode() == AdminCode.ADMIN_CODE_OK)
+                    .flatMap(event -> Stream.of(event.getNote().getDetails().split(", ")))
+                    .forEach(expected::remove);
+            assertThat(expected.stream().findAny()).as("not audited").isEmpty();
+            assertThat(events.size()).isLessThan(40);
+            assertThat(first.getMore()).as("the size of a page is limited").isTrue();
+        });
     }
 
     private static User.Builder user(Who who) {

@@ -1,8 +1,8 @@
 package io.argosy.broker.protocol.admin;
 
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -16,28 +16,28 @@ final class AuditEventDeduplicator {
     private static final long KEPT_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final int MAX = 100;
 
-    private record ReusableEvent(String change, long number, long nanos) {}
+    private record ReusableEvent(String change, List<Long> numbers, long nanos) {}
 
     /** Each caller's latest audit event. It is reused if the caller repeats the same admin change. */
     private final Map<String, ReusableEvent> noted = new LinkedHashMap<>();
 
     /**
-     * Called when an admin change starts. If the caller is repeating its previous change, returns the number of the
-     * audit event to reuse.
+     * Called when an admin change starts. If the caller is repeating its previous change, returns the numbers of the
+     * audit events to reuse.
      */
-    synchronized OptionalLong begin(String caller, String change, long nowNanos) {
+    synchronized List<Long> begin(String caller, String change, long nowNanos) {
         ReusableEvent latest = noted.remove(caller);
         return latest != null && latest.change.equals(change) && nowNanos - latest.nanos <= KEPT_NANOS
-                ? OptionalLong.of(latest.number)
-                : OptionalLong.empty();
+                ? latest.numbers
+                : List.of();
     }
 
     /** Records that the caller may repeat a finished change without creating another audit event. */
-    synchronized void allowReuse(String caller, String change, long number, long nowNanos) {
+    synchronized void allowReuse(String caller, String change, List<Long> numbers, long nowNanos) {
         noted.remove(caller);
         if (noted.size() == MAX) {
             noted.remove(noted.keySet().iterator().next());
         }
-        noted.put(caller, new ReusableEvent(change, number, nowNanos));
+        noted.put(caller, new ReusableEvent(change, numbers, nowNanos));
     }
 }

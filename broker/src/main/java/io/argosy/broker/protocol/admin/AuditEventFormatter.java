@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
 /** Builds the text of the audit event for an admin request. */
 final class AuditEventFormatter {
 
-    /** The maximum length of a text field in an audit event. It is small because many events are retained. */
+    /** The length at which an audit event truncates one value. It is small because many events are retained. */
     static final int CHARS_MAX = 1000;
 
     static final String REDRIVE = "send dead letters back";
@@ -83,8 +83,9 @@ final class AuditEventFormatter {
      * The description of one request in the audit log.
      *
      * @param resource the changed resource, or empty if the request names none
+     * @param details one text for each audit event of the request; never empty
      */
-    record AuditText(String action, String resource, String details, boolean optional) {
+    record AuditText(String action, String resource, List<String> details, boolean optional) {
 
         /**
          * Returns a key that identifies the admin change, so that repeated requests can share one audit event. The key
@@ -124,10 +125,14 @@ final class AuditEventFormatter {
             return Optional.empty();
         }
         Message request = (Message) asked;
-        String details = request instanceof ReplaceSettingsRequest replace
-                ? ClusterSettingsDiff.text(settings.current(), replace.getTable())
-                : details(request, note.names.keySet());
-        return Optional.of(new AuditText(note.action, cut(resource(request, note.names)), cut(details), note.optional));
+        List<String> details = request instanceof ReplaceSettingsRequest replace
+                ? ClusterSettingsDiff.parts(settings.current(), replace.getTable())
+                : List.of(details(request, note.names.keySet()));
+        return Optional.of(new AuditText(
+                note.action,
+                cut(resource(request, note.names)),
+                details.isEmpty() ? List.of("") : details,
+                note.optional));
     }
 
     /** Extracts the status to record in the audit log from a response. */
@@ -151,7 +156,7 @@ final class AuditEventFormatter {
 
     /**
      * Formats the request fields that are set as text for the audit log. Omits byte-string fields, which may contain
-     * secrets.
+     * secrets. Each value is truncated separately, so that a long one cannot hide the fields after it.
      */
     private static String details(Message message, Set<String> without) {
         return message.getAllFields().entrySet().stream()
@@ -159,7 +164,7 @@ final class AuditEventFormatter {
                         // Omit the request's timestamp, because the audit event has its own.
                         && !field.getKey().getName().equals("changed_millis")
                         && !without.contains(field.getKey().getName()))
-                .map(field -> field.getKey().getName().replace('_', ' ') + ' ' + value(field.getValue()))
+                .map(field -> field.getKey().getName().replace('_', ' ') + ' ' + cut(value(field.getValue())))
                 .collect(Collectors.joining(", "));
     }
 

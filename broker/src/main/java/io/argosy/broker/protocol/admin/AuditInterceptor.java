@@ -16,8 +16,9 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -94,38 +95,46 @@ final class AuditInterceptor implements ServerInterceptor {
                 Runnable change = Context.current().wrap(super::onHalfClose);
                 String caller = operator.toProto().toString();
                 AuditedChange running = new AuditedChange(caller, what.get());
-                OptionalLong noted = recent.begin(caller, what.get().changeKey(), nanoClock.getAsLong());
-                if (noted.isPresent()) {
-                    told.begin(running, noted.getAsLong());
-                    change.run();
-                    return;
-                }
-                ChangeNote note = note(operator, call.getMethodDescriptor(), what.get());
-                var unused = changes.note(note).thenAccept(answer -> {
-                    if (answer.getStatus().getCode() == AdminCode.ADMIN_CODE_OK) {
-                        told.begin(running, answer.getNumber());
-                        change.run();
-                    } else if (what.get().optional()) {
-                        log.warn(
-                                "an administrative change is recorded only in the broker log, not in the audit log cause={}",
-                                answer.getStatus().getMessage());
-                        AuditRecorder.write(0, note);
-                        change.run();
-                    } else {
-                        reject(call, answer);
-                    }
-                });
+                List<Long> reused = recent.begin(caller, what.get().changeKey(), nanoClock.getAsLong());
+                told.numbers.addAll(reused);
+                recordRemaining(operator, told, running, change);
             }
         };
     }
 
-    private static ChangeNote note(AdminCaller operator, MethodDescriptor<?, ?> method, AuditText what) {
+    /** Records, in order, the audit events that the call does not have yet, and then executes the change. */
+    private void recordRemaining(
+            AdminCaller operator, OutcomeRecordingCall<?, ?> call, AuditedChange audited, Runnable change) {
+        int part = call.numbers.size();
+        if (part == audited.what.details().size()) {
+            call.running = Optional.of(audited);
+            change.run();
+            return;
+        }
+        ChangeNote note = note(operator, call.getMethodDescriptor(), audited.what, part);
+        var unused = changes.note(note).thenAccept(answer -> {
+            if (answer.getStatus().getCode() == AdminCode.ADMIN_CODE_OK) {
+                call.numbers.add(answer.getNumber());
+                recordRemaining(operator, call, audited, change);
+            } else if (audited.what.optional()) {
+                log.warn(
+                        "an administrative change is recorded only in the broker log, not in the audit log cause={}",
+                        answer.getStatus().getMessage());
+                AuditRecorder.write(0, note);
+                change.run();
+            } else {
+                reject(call, answer);
+            }
+        });
+    }
+
+    private static ChangeNote note(AdminCaller operator, MethodDescriptor<?, ?> method, AuditText what, int part) {
         return ChangeNote.newBuilder()
                 .setKind(AuditEventFormatter.kind(method))
                 .setBy(operator.toProto())
                 .setAction(what.action())
                 .setResource(what.resource())
-                .setDetails(what.details())
+                .setDetails(what.details().get(part))
                 .build();
     }
 
@@ -142,19 +151,14 @@ final class AuditInterceptor implements ServerInterceptor {
     /** An admin change that is being executed and whose audit event is already recorded. */
     private record AuditedChange(String caller, AuditText what) {}
 
-    /** A server call wrapper that adds the status of the response to the request's audit event, as its outcome. */
+    /** A server call wrapper that adds the status of the response to the request's audit events, as their outcome. */
     private final class OutcomeRecordingCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         private volatile Optional<AuditedChange> running = Optional.empty();
-        private volatile long number;
+        private final List<Long> numbers = new CopyOnWriteArrayList<>();
         private AdminStatus status = AdminResponses.OK;
 
         OutcomeRecordingCall(ServerCall<Q, A> call) {
             super(call);
-        }
-
-        void begin(AuditedChange change, long noted) {
-            running = Optional.of(change);
-            number = noted;
         }
 
         @Override
@@ -165,14 +169,13 @@ final class AuditInterceptor implements ServerInterceptor {
 
         @Override
         public void close(Status end, Metadata trailers) {
-            if (number != 0) {
-                AdminStatus outcome = end.isOk()
-                        ? status
-                        : AdminResponses.status(AdminCode.ADMIN_CODE_INTERNAL, String.valueOf(end.getDescription()));
-                long about = number;
-                running.filter(change -> outcome.getCode() != AdminCode.ADMIN_CODE_OK || change.what.isMultiStep())
-                        .ifPresent(change -> recent.allowReuse(
-                                change.caller, change.what.changeKey(), about, nanoClock.getAsLong()));
+            AdminStatus outcome = end.isOk()
+                    ? status
+                    : AdminResponses.status(AdminCode.ADMIN_CODE_INTERNAL, String.valueOf(end.getDescription()));
+            running.filter(change -> outcome.getCode() != AdminCode.ADMIN_CODE_OK || change.what.isMultiStep())
+                    .ifPresent(change ->
+                            recent.allowReuse(change.caller, change.what.changeKey(), numbers, nanoClock.getAsLong()));
+            for (long about : numbers) {
                 var unused = changes.recordOutcome(about, outcome(outcome)).thenAccept(answer -> {
                     if (answer.getStatus().getCode() != AdminCode.ADMIN_CODE_OK) {
                         log.warn(

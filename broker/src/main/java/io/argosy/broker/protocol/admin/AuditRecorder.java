@@ -50,6 +50,9 @@ public final class AuditRecorder {
      */
     private static final int KEPT = 10_000;
 
+    /** A page of events ends once it has this size, so that long events cannot exceed the caller's response limit. */
+    private static final int PAGE_BYTES = 768 << 10;
+
     private final AdminDependencies dependencies;
     private final PeerAdminClient leaderAdmin;
     private final InstantSource clock;
@@ -255,12 +258,14 @@ public final class AuditRecorder {
                         request.getSinceMillis(),
                         size + 1,
                         note -> kinds.contains(read(note).getKind()));
-        var response =
-                ListChangesResponse.newBuilder().setStatus(AdminResponses.OK).setMore(found.size() > size);
+        var response = ListChangesResponse.newBuilder().setStatus(AdminResponses.OK);
         try {
-            for (AuditEvent change : found.subList(0, Math.min(size, found.size()))) {
-                response.addChanges(toProto(change));
+            for (int i = 0, bytes = 0; i < Math.min(size, found.size()) && bytes < PAGE_BYTES; i++) {
+                NotedChange event = toProto(found.get(i));
+                bytes += event.getSerializedSize();
+                response.addChanges(event);
             }
+            response.setMore(found.size() > response.getChangesCount());
         } catch (InvalidProtocolBufferException e) {
             response.clear()
                     .setStatus(

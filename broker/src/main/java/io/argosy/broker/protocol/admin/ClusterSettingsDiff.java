@@ -26,25 +26,28 @@ import java.util.Set;
  */
 public final class ClusterSettingsDiff {
 
+    /** The parts grow when there would be more than about this many, because each part costs two Raft commits. */
+    private static final int PARTS = 16;
+
     private final List<String> changes = new ArrayList<>();
 
     private ClusterSettingsDiff() {}
 
     /**
-     * Returns the differences between two versions of the cluster settings, as comma-separated text.
+     * Returns the differences between two versions of the cluster settings, as comma-separated text that is split into
+     * one part per audit event.
      *
      * @param before this replica's copy of the settings. It may be outdated, but then the change is rejected anyway
      */
-    static String text(Optional<ReplaceClusterSettings> before, SettingsTable after) {
-        return String.join(", ", changes(before, after));
-    }
-
-    /** Returns the same text in parts that each fit into one audit event. */
     public static List<String> parts(Optional<ReplaceClusterSettings> before, SettingsTable after) {
         List<String> parts = new ArrayList<>();
-        for (String change : changes(before, after)) {
+        List<String> changes = changes(before, after);
+        int totalChars =
+                changes.stream().mapToInt(change -> change.length() + 2).sum();
+        int partCharsMax = Math.max(AuditEventFormatter.CHARS_MAX, totalChars / PARTS);
+        for (String change : changes) {
             int last = parts.size() - 1;
-            if (last >= 0 && parts.get(last).length() + 2 + change.length() <= AuditEventFormatter.CHARS_MAX) {
+            if (last >= 0 && parts.get(last).length() + 2 + change.length() <= partCharsMax) {
                 parts.set(last, parts.get(last) + ", " + change);
             } else {
                 parts.add(change);

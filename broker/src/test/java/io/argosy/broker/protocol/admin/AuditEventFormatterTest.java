@@ -13,6 +13,7 @@ import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.GrantedAction;
 import io.argosy.proto.v1.ListMissingRightsRequest;
+import io.argosy.proto.v1.RedriveRequest;
 import io.argosy.proto.v1.ReplaceSettingsRequest;
 import io.argosy.proto.v1.SeekGroupRequest;
 import io.argosy.proto.v1.SettingsTable;
@@ -113,8 +114,8 @@ class AuditEventFormatterTest {
                 .orElseThrow();
 
         assertThat(altered)
-                .isEqualTo(
-                        new AuditEventFormatter.AuditText("alter topic", "topic:orders", "retention millis 7", false));
+                .isEqualTo(new AuditEventFormatter.AuditText(
+                        "alter topic", "topic:orders", List.of("retention millis 7"), false));
         assertThat(words(
                         AdminGrpc.getSeekGroupMethod(),
                         SeekGroupRequest.newBuilder().setDryRun(true).build()))
@@ -149,7 +150,21 @@ class AuditEventFormatterTest {
                 .orElseThrow();
 
         assertThat(changed.details())
-                .isEqualTo("access on, create user root, user root is a superuser, user root messages-in 100,"
+                .containsExactly("access on, create user root, user root is a superuser, user root messages-in 100,"
                         + " grant shop publish topic:orders, create namespace shop, key of the users' secrets");
+    }
+
+    @Test
+    void aLongValueDoesNotHideTheFieldsAfterIt() {
+        RedriveRequest padded = RedriveRequest.newBuilder()
+                .setTags("a" + " ".repeat(5000))
+                .setMax(7)
+                .build();
+
+        assertThat(words(AdminGrpc.getRedriveMethod(), padded).orElseThrow().details())
+                .singleElement()
+                .asString()
+                .endsWith("..., max 7")
+                .hasSizeLessThan(1100);
     }
 }
