@@ -28,6 +28,7 @@ import org.snakeyaml.engine.v2.nodes.Node;
 import org.snakeyaml.engine.v2.nodes.NodeTuple;
 import org.snakeyaml.engine.v2.nodes.ScalarNode;
 import org.snakeyaml.engine.v2.nodes.SequenceNode;
+import org.snakeyaml.engine.v2.nodes.Tag;
 
 /** A YAML configuration file, parsed into nodes with line numbers. It never instantiates objects from YAML tags. */
 public final class YamlFile {
@@ -207,8 +208,11 @@ public final class YamlFile {
         return keys.stream().anyMatch(key -> key.startsWith(name + "."));
     }
 
-    private static boolean isNull(Node node) {
-        return node instanceof ScalarNode scalar && scalar.getTag().toString().endsWith(":null");
+    /** Returns whether the node is null in YAML's core schema. The parser tags only the nulls of the JSON schema. */
+    public static boolean isNull(Node node) {
+        return node instanceof ScalarNode scalar
+                && (scalar.getTag().equals(Tag.NULL)
+                        || (scalar.isPlain() && scalar.getValue().matches("~?|Null|NULL")));
     }
 
     /**

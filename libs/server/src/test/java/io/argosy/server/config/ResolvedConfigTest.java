@@ -213,6 +213,23 @@ final class ResolvedConfigTest {
     }
 
     @Test
+    void everySpellingOfNullIsNullUnlessItIsQuoted() {
+        for (String spelling : List.of("~", "null", "Null", "NULL")) {
+            String quoted = "'" + spelling + "'";
+            assertThat(sources("replica.id: 1\nraft: " + spelling + "\ndata.folder: " + spelling)
+                            .load(KEYS)
+                            .get(FOLDER))
+                    .isEmpty();
+            assertThat(YamlFile.parse("file", "key: " + quoted).texts(List.of("key")))
+                    .containsEntry("key", spelling);
+            assertThat(YamlFile.parse("file", spelling).texts(List.of("key"))).isEmpty();
+            assertProblems(
+                    "replica.id: 1\nraft: " + quoted,
+                    "broker.yaml:2:7: 'raft' is a section; expected 'key: value' lines below it");
+        }
+    }
+
+    @Test
     void sectionWhoseKeysAreCommentedOutIsNothing() {
         assertThat(sources("replica.id: 1\nraft:\n#  heartbeat: 60ms\n")
                         .load(KEYS)
