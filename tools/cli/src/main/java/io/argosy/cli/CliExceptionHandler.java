@@ -2,6 +2,7 @@ package io.argosy.cli;
 
 import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.cli.output.ResultPrinter;
 import io.argosy.client.ArgosyException;
@@ -37,7 +38,8 @@ final class CliExceptionHandler implements IExecutionExceptionHandler, IParamete
             err.println(ResultPrinter.error(known.exitCode(), known.getMessage()));
             return known.exitCode();
         }
-        err.println("argosy: " + known.getMessage());
+        // An error can quote text that other users control, such as client IDs.
+        ("argosy: " + known.getMessage()).lines().map(ControlCharEscaper::shown).forEach(err::println);
         if (known.isMissing()) {
             TypoSuggestions.forMissingName(command.getCommandSpec()).ifPresent(meant -> suggest(meant, err));
         }

@@ -61,7 +61,7 @@ public final class ClusterCommand extends ParentCommand {
         private static String text(ClusterHealth health) {
             StringBuilder text = new StringBuilder();
             String newline = System.lineSeparator();
-            health.problems().forEach(problem -> text.append("!! " + problem + newline));
+            health.problems().forEach(problem -> text.append("!! " + ControlCharEscaper.shown(problem) + newline));
             health.notes().forEach(note -> text.append("note: " + ControlCharEscaper.shown(note) + newline));
             return text.isEmpty() ? "" : text + newline;
         }

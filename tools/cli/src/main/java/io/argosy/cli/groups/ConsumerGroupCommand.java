@@ -73,7 +73,7 @@ public final class ConsumerGroupCommand extends ParentCommand {
                     + (deletedUnread == 0 ? "" : ", deleted unread " + deletedUnread) + ", clients: "
                     + (group.clientIds().isEmpty() ? "none" : String.join(", ", group.clientIds()));
             String newline = System.lineSeparator();
-            String text = head
+            String text = ControlCharEscaper.shown(head)
                     + newline
                     + String.join(newline, notes(group))
                     + newline
@@ -101,7 +101,7 @@ public final class ConsumerGroupCommand extends ParentCommand {
             }
             group.conflicts().stream()
                     .flatMap(conflict -> ConsumerConflictIssues.of(name, conflict).stream())
-                    .forEach(issue -> notes.add("!! " + ControlCharEscaper.shown(issue.what()) + " " + issue.next()));
+                    .forEach(issue -> notes.add("!! " + ControlCharEscaper.shown(issue.what() + " " + issue.next())));
             if (group.broadcasting()) {
                 notes.add("broadcasting consumers store their own offsets, so the broker cannot show their lag");
             }
@@ -126,7 +126,7 @@ public final class ConsumerGroupCommand extends ParentCommand {
         private static List<String> filterNotes(List<GroupFilter> filters) {
             Map<String, List<String>> byTopic = new TreeMap<>();
             filters.forEach(filter -> byTopic.computeIfAbsent(filter.getTopic(), topic -> new ArrayList<>())
-                    .add((filter.getSql() ? "SQL " : "tags ") + filter.getExpression()));
+                    .add((filter.getSql() ? "SQL " : "tags ") + ControlCharEscaper.shown(filter.getExpression())));
             return byTopic.entrySet().stream()
                     .filter(topic -> !topic.getValue().equals(List.of("tags *")))
                     .map(topic -> topic.getValue().size() == 1

@@ -306,6 +306,18 @@ final class SettingsCommandsTest {
     }
 
     @Test
+    void controlCharactersAreEscapedInDescriptionsAndErrors() {
+        assertThat(run("group", "create", "escaped").code()).isZero();
+        Run paused = run("group", "pause", "escaped", "--for", "10m", "--reason", "a\033[2J\nb");
+        Run described = run("group", "describe", "escaped");
+        assertThat(run("group", "resume", "escaped").code()).isZero();
+
+        assertThat(List.of(paused.out(), described.out()))
+                .allSatisfy(text -> assertThat(text).contains("[2J\\nb").doesNotContain("\033"));
+        assertThat(run("group", "describe", "a\033[2J").err()).contains("[2J").doesNotContain("\033");
+    }
+
+    @Test
     void aPausedGroupDoesNotLookLikeAnEmptyTopic() {
         assertThat(run("produce", "held", "-m", "waits").code()).isZero();
         assertThat(run("group", "create", "keepers").code()).isZero();

@@ -5,6 +5,7 @@ import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.query.GroupSettingsFormat;
@@ -129,7 +130,7 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
                 .collect(Collectors.joining(","));
         String pause = GroupSettingsFormat.paused(settings)
                 .map(now -> System.lineSeparator() + "paused until " + GroupSettingsFormat.until(now)
-                        + (now.getPauseReason().isEmpty() ? "" : ": " + now.getPauseReason()))
+                        + (now.getPauseReason().isEmpty() ? "" : ": " + ControlCharEscaper.shown(now.getPauseReason())))
                 .orElse("");
         return settings.getAttempts() + " attempts, delays " + delays + ", new topics from "
                 + (settings.getStartsAtEnd() ? "latest" : "earliest") + kept(settings) + System.lineSeparator()
