@@ -69,8 +69,7 @@ record AdminPermissionInterceptor(AdminRpcTable calls) implements ServerIntercep
                     call,
                     "",
                     "user '" + operator.user()
-                            + "' is not a superuser, and only superusers can access users, keys, permissions, namespaces"
-                            + " and the audit log: ask a superuser to do this");
+                            + "' is not a superuser, and only superusers can run this command: ask a superuser to run it");
         }
         return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
             private boolean refused;

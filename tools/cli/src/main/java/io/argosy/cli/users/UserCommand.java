@@ -71,7 +71,8 @@ public final class UserCommand extends ParentCommand {
     private static final int SECRETS_MAX = 2;
 
     private static final String REMOTING_ADMIN =
-            "Whether the user's operator permissions also apply to remoting tools such as mqadmin";
+            "Whether the user's operator permissions also apply to remoting tools such as mqadmin. Set it to"
+                    + " false unless the user needs these tools, because a captured remoting signature can be replayed";
 
     /** The {@code --secret-from} option, which supplies a user's secret instead of generating one. */
     static final class SecretOption {
