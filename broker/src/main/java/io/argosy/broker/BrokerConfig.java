@@ -1,6 +1,7 @@
 package io.argosy.broker;
 
 import io.argosy.broker.hosts.HostList;
+import io.argosy.broker.leader.access.OpenTo;
 import io.argosy.broker.leader.backup.BackupConfig;
 import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.raft.RaftConfig;
@@ -37,7 +38,7 @@ import java.util.stream.Collectors;
  * @param tls the TLS settings for clients and other servers
  * @param connectionsPerAddress the maximum number of client connections per IP address; 0 for unlimited
  * @param remotingClients whether the client port also accepts remoting, RocketMQ's older TCP protocol
- * @param openToEverybody whether clients on other machines may connect anonymously while access control is not enforced
+ * @param openTo which clients may connect while access control is not enforced
  * @param raft the timing, limits and log storage of Raft
  * @param topics the defaults for new topics
  * @param memory the memory limits
@@ -59,7 +60,7 @@ public record BrokerConfig(
         ServerTlsConfig tls,
         int connectionsPerAddress,
         boolean remotingClients,
-        boolean openToEverybody,
+        OpenTo openTo,
         Raft raft,
         TopicDefaults topics,
         Memory memory,
@@ -128,7 +129,7 @@ public record BrokerConfig(
                 ServerTlsConfig.DEFAULT,
                 0,
                 true,
-                true,
+                OpenTo.EVERYBODY,
                 Raft.DEFAULT,
                 TopicDefaults.DEFAULT,
                 Memory.DEFAULT,
@@ -190,7 +191,7 @@ public record BrokerConfig(
                 newTls,
                 connectionsPerAddress,
                 remotingClients,
-                openToEverybody,
+                openTo,
                 newRaft,
                 topics,
                 memory,

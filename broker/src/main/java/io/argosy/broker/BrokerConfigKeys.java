@@ -4,6 +4,7 @@ import static io.argosy.wire.name.ResourceNames.GROUP_CHARS_MAX;
 
 import io.argosy.broker.hosts.HostList;
 import io.argosy.broker.hosts.OwnSlotFinder;
+import io.argosy.broker.leader.access.OpenTo;
 import io.argosy.broker.state.topic.TopicCatalog.AutoCreate;
 import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.broker.state.topic.TopicLimits;
@@ -34,8 +35,6 @@ final class BrokerConfigKeys {
     static final String GROUP_DEFAULT = "g1";
     static final Duration GROUP_EXPIRY_DEFAULT = Duration.ofDays(7);
     static final Duration REGISTRATION_HEARTBEAT_DEFAULT = Duration.ofSeconds(1);
-
-    private static final String EVERYBODY = "everybody";
 
     private static final long KIB = 1L << 10;
     private static final long MIB = 1L << 20;
@@ -97,12 +96,12 @@ final class BrokerConfigKeys {
             0,
             "Maximum client connections per IP address; 0 means unlimited. All clients behind a proxy"
                     + " share one address");
-    static final ConfigKey<String> CLIENT_OPEN_TO = ConfigKey.of(
+    static final ConfigKey<OpenTo> CLIENT_OPEN_TO = ConfigKey.of(
             "client.openTo",
-            ConfigValueType.text(Pattern.compile(EVERYBODY + "|this-machine"), EVERYBODY + " or this-machine"),
-            EVERYBODY,
-            "Which clients can connect without a user while access control is not on. With this-machine,"
-                    + " remote clients need a user");
+            ConfigValueType.oneOf(OpenTo.class),
+            OpenTo.EVERYBODY,
+            "Which clients can connect while access control is not on. With this-machine, remote clients need a"
+                    + " user. With users, all clients need one; use it behind a local proxy or a sidecar");
     static final ConfigKey<String> PEER_HOST =
             ConfigKey.of("peer.host", ServerConfigKeys.HOST, "127.0.0.1", "Listen address for Raft replication");
     static final ConfigKey<Integer> PEER_PORT =
@@ -349,7 +348,7 @@ final class BrokerConfigKeys {
                         tls,
                         c.get(CLIENT_CONNECTIONS_PER_ADDRESS),
                         c.get(ServerConfigKeys.CLIENT_CLASSIC),
-                        c.get(CLIENT_OPEN_TO).equals(EVERYBODY),
+                        c.get(CLIENT_OPEN_TO),
                         new BrokerConfig.Raft(timing, limits(c), storage(c)),
                         new TopicDefaults(
                                 new AutoCreate(c.get(TOPIC_AUTO_CREATE), c.get(TOPIC_QUEUES)), c.get(TOPIC_RETENTION)),

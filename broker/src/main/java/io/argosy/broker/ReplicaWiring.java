@@ -128,7 +128,7 @@ final class ReplicaWiring {
                         config.registrationHeartbeat(),
                         config.dataFolder()));
         rights = new ClientAuthorizer(ground.secret, ground.clock, ground.nanoClock);
-        rights.openToEverybody(config.openToEverybody());
+        rights.openTo(config.openTo());
         rights.follow(state.settings());
         namespaces.follow(state.settings());
         quotas = new UserQuotaRegistry(metrics.quotas(), ground.nanoClock);

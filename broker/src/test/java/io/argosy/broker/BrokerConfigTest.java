@@ -3,6 +3,7 @@ package io.argosy.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.argosy.broker.leader.access.OpenTo;
 import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.raft.RaftConfig;
@@ -85,7 +86,7 @@ final class BrokerConfigTest {
 
     @Test
     void oldConfigurationAllowsAllClientsAndWarnsIfItListensOnTheNetwork() {
-        assertThat(config(MINIMAL).openToEverybody()).isTrue();
+        assertThat(config(MINIMAL).openTo()).isEqualTo(OpenTo.EVERYBODY);
         assertThat(openByDefault()).isEmpty();
         assertThat(openByDefault("client.host=0.0.0.0")).get().asString().contains("client.openTo: this-machine");
         assertThat(openByDefault("client.host=0.0.0.0", "client.openTo=everybody"))

@@ -16,10 +16,12 @@ import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.DescribeSettingsRequest;
 import io.argosy.proto.v1.ListTopicsRequest;
 import io.argosy.proto.v1.ReplaceSettingsRequest;
+import io.argosy.proto.v1.SealSecretRequest;
 import io.argosy.proto.v1.SettingsStamp;
 import io.argosy.proto.v1.SettingsTable;
 import io.argosy.proto.v1.User;
 import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.server.config.HostPort;
 import io.argosy.wire.access.UserSecretCipher;
 import io.argosy.wire.grpc.PeerEndpoints;
 import io.argosy.wire.protocol.ClientHeaders;
@@ -28,6 +30,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -47,6 +50,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.AfterAll;
@@ -56,7 +60,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests {@code client.openTo: this-machine} with the RPCs of {@link RpcAuthorizationMatrixTest}, while access control
+ * Tests {@code client.openTo} with the RPCs of {@link RpcAuthorizationMatrixTest}, while access control
  * is off. A test simulates a remote caller in one of two ways. It sets the header with which name servers mark the
  * requests of remote clients, or it connects to the loopback address from another address of this machine.
  */
@@ -92,6 +96,10 @@ final class OpenToTest {
     }
 
     private void access(AccessMode mode) {
+        access(one, mode);
+    }
+
+    private void access(FileConfiguredBroker one, AccessMode mode) {
         SecureRandom random = new SecureRandom();
         UserSecretCipher keeper = UserSecretCipher.fresh(random);
         ClusterSettings settings = ClusterSettings.newBuilder()
@@ -99,6 +107,10 @@ final class OpenToTest {
                 .addAllLockedKeys(keeper.wrappedWith(one.secret, random))
                 .addUsers(User.newBuilder()
                         .setName(Who.WITHOUT_RIGHTS.name())
+                        .addSecrets(keeper.encrypt(RpcAuthorizationMatrixTest.SECRET.getBytes(UTF_8), random)))
+                .addUsers(User.newBuilder()
+                        .setName(Who.SUPERUSER.name())
+                        .setSuperuser(true)
                         .addSecrets(keeper.encrypt(RpcAuthorizationMatrixTest.SECRET.getBytes(UTF_8), random)))
                 .build();
         SettingsTable table = SettingsTable.newBuilder()
@@ -143,14 +155,18 @@ final class OpenToTest {
                 headers);
     }
 
-    @Test
-    void everyDoorAsksOnlyClientsElsewhereForAUser() throws Exception {
-        List<MethodDescriptor<?, ?>> rpcs = RpcAuthorizationMatrixTest.services().stream()
+    private List<MethodDescriptor<?, ?>> guardedRpcs() throws Exception {
+        return RpcAuthorizationMatrixTest.services().stream()
                 .flatMap(service -> service.getMethods().stream())
                 .filter(method -> Optional.ofNullable(rows.get(method.getFullMethodName()))
                         .filter(row -> row.needs() != Needs.NOTHING)
                         .isPresent())
                 .toList();
+    }
+
+    @Test
+    void everyDoorAsksOnlyClientsElsewhereForAUser() throws Exception {
+        List<MethodDescriptor<?, ?>> rpcs = guardedRpcs();
         List<String> wrong = new ArrayList<>();
         for (AccessMode mode : List.of(AccessMode.ACCESS_MODE_OFF, AccessMode.ACCESS_MODE_LOG)) {
             access(mode);
@@ -200,14 +216,7 @@ final class OpenToTest {
         assumeTrue(other.isPresent(), "needs a second address");
         InetAddress from = other.orElseThrow();
         access(AccessMode.ACCESS_MODE_OFF);
-        ManagedChannel far = PeerEndpoints.channel(one.broker.clientAddress().resolve(), 1 << 20)
-                .localSocketPicker(new NettyChannelBuilder.LocalSocketPicker() {
-                    @Override
-                    public SocketAddress createSocketAddress(SocketAddress server, Attributes attributes) {
-                        return new InetSocketAddress(from, 0);
-                    }
-                })
-                .build();
+        ManagedChannel far = channelFrom(from, one.broker.clientAddress());
         try {
             assertThat(answer(far, SEND, Who.STRANGER, false))
                     .as("it says that it is here")
@@ -216,10 +225,81 @@ final class OpenToTest {
         } finally {
             far.shutdownNow();
         }
-        assertThat(classicRoute(InetAddress.getLoopbackAddress(), "")).contains("queueDatas");
-        assertThat(classicRoute(from, "")).contains("this port needs a user", "argosy user create");
-        assertThat(classicRoute(from, "guessed")).contains("this port needs a user", "with this secret");
-        assertThat(classicRoute(from, RpcAuthorizationMatrixTest.SECRET)).contains("queueDatas");
+        assertThat(classicRoute(one, InetAddress.getLoopbackAddress(), "")).contains("queueDatas");
+        assertThat(classicRoute(one, from, "")).contains("this port needs a user", "argosy user create");
+        assertThat(classicRoute(one, from, "guessed")).contains("this port needs a user", "with this secret");
+        assertThat(classicRoute(one, from, RpcAuthorizationMatrixTest.SECRET)).contains("queueDatas");
+    }
+
+    /** A sidecar connects from 127.0.0.6, which only some systems route, or from the broker's own address. */
+    @Test
+    void withUsersNoAddressIsTrusted(@TempDir Path directory) throws Exception {
+        try (FileConfiguredBroker strict = new FileConfiguredBroker(directory, "client.openTo: users")) {
+            ManagedChannel local = strict.channel(strict.broker.clientAddress());
+            assertThat(answer(local, SEND, neighbour()))
+                    .as("before there is any user")
+                    .isEqualTo(OUT);
+            for (AccessMode mode : List.of(AccessMode.ACCESS_MODE_LOG, AccessMode.ACCESS_MODE_OFF)) {
+                access(strict, mode);
+                await().atMost(FileConfiguredBroker.PATIENCE)
+                        .until(() ->
+                                answer(local, SEND, Who.WITHOUT_RIGHTS, false).equals(IN));
+                for (MethodDescriptor<?, ?> rpc : guardedRpcs()) {
+                    assertThat(Stream.of(Who.STRANGER, Who.FORGER, Who.WITHOUT_RIGHTS)
+                                    .map(who -> answer(local, rpc, who, false)))
+                            .as("%s %s", mode, rpc.getFullMethodName())
+                            .containsExactly(OUT, OUT, IN);
+                }
+            }
+            assertNeedsUser(strict, InetAddress.getLoopbackAddress());
+            InetAddress sidecar = InetAddress.getByAddress(new byte[] {127, 0, 0, 6});
+            if (reachesLoopbackAsItself(sidecar)) {
+                assertNeedsUser(strict, sidecar);
+            }
+
+            access(AccessMode.ACCESS_MODE_OFF);
+            assertThat(sendSecretInPlaintext(port)).isEmpty();
+            assertThat(sendSecretInPlaintext(local)).contains("only over TLS");
+        }
+    }
+
+    private void assertNeedsUser(FileConfiguredBroker strict, InetAddress from) throws Exception {
+        MethodDescriptor<?, ?> receive = MessagingServiceGrpc.getReceiveMessageMethod();
+        for (HostPort server : List.of(strict.broker.clientAddress(), strict.namesrv.clientAddress())) {
+            ManagedChannel channel = channelFrom(from, server);
+            try {
+                await().atMost(FileConfiguredBroker.PATIENCE)
+                        .until(() ->
+                                answer(channel, receive, Who.STRANGER, false).equals(OUT));
+                assertThat(answer(channel, receive, Who.WITHOUT_RIGHTS, false)).isEqualTo(IN);
+            } finally {
+                channel.shutdownNow();
+            }
+        }
+        assertThat(classicRoute(strict, from, "")).contains("needs a user from all clients", "argosy user create");
+        assertThat(classicRoute(strict, from, RpcAuthorizationMatrixTest.SECRET))
+                .contains("queueDatas");
+    }
+
+    /** Returns the error text. */
+    private static String sendSecretInPlaintext(ManagedChannel channel) {
+        return AdminGrpc.newBlockingStub(channel)
+                .withInterceptors(
+                        MetadataUtils.newAttachHeadersInterceptor(RpcAuthorizationMatrixTest.headers(Who.SUPERUSER)))
+                .sealSecret(SealSecretRequest.getDefaultInstance())
+                .getStatus()
+                .getMessage();
+    }
+
+    private static ManagedChannel channelFrom(InetAddress from, HostPort to) {
+        return PeerEndpoints.channel(to.resolve(), 1 << 20)
+                .localSocketPicker(new NettyChannelBuilder.LocalSocketPicker() {
+                    @Override
+                    public SocketAddress createSocketAddress(SocketAddress server, Attributes attributes) {
+                        return new InetSocketAddress(from, 0);
+                    }
+                })
+                .build();
     }
 
     private static boolean reachesLoopbackAsItself(InetAddress from) {
@@ -236,7 +316,7 @@ final class OpenToTest {
     }
 
     /** @param secret empty for a client without a key */
-    private String classicRoute(InetAddress from, String secret) throws Exception {
+    private String classicRoute(FileConfiguredBroker one, InetAddress from, String secret) throws Exception {
         String user = Who.WITHOUT_RIGHTS.name();
         String topic = ClientRequests.TOPIC.getName();
         String fields = "\"topic\":\"" + topic + "\"";

@@ -62,7 +62,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
      */
     private final Map<String, Long> olderSecretNanos = new ConcurrentHashMap<>();
 
-    private volatile boolean openToEverybody = true;
+    private volatile OpenTo openTo = OpenTo.EVERYBODY;
     private volatile BooleanSupplier knowsCluster = () -> true;
 
     public ClientAuthorizer(ClusterSecret secret, InstantSource clock, LongSupplier nanoClock) {
@@ -71,9 +71,14 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         this.missing = new MissingPermissionTracker(clock);
     }
 
-    /** Sets whether remote clients may connect without a user while access control is off or in log-only mode. */
-    public void openToEverybody(boolean open) {
-        openToEverybody = open;
+    /** Sets which clients may connect while access control is off or in log-only mode. */
+    public void openTo(OpenTo clients) {
+        openTo = clients;
+    }
+
+    /** Returns whether a connection from a local address may be assumed to start on this machine. */
+    public boolean trustsLocalAddresses() {
+        return openTo != OpenTo.USERS;
     }
 
     /**
@@ -147,21 +152,21 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
      * access control is off, because access control may be turned on before the request completes.
      */
     public AuthenticationResult identify(ClientHeaders headers) {
-        return blockIfRemote(table.identify(headers), headers.remote());
+        return blockIfAnonymous(table.identify(headers), headers.remote());
     }
 
     /**
-     * Marks the identity of an anonymous client from another machine as blocked, unless the configuration allows such
-     * clients. The mark is stored in the identity because the request may be forwarded to the leader, which cannot see
+     * Marks the identity of an anonymous client as blocked if {@link OpenTo} requires a user from that
+     * client. The mark is stored in the identity because the request may be forwarded to the leader, which cannot see
      * the client's address.
      */
-    private AuthenticationResult blockIfRemote(AuthenticationResult identity, boolean elsewhere) {
-        return openToEverybody || !elsewhere || identity.isKnown() ? identity : identity.denyRemote();
+    private AuthenticationResult blockIfAnonymous(AuthenticationResult identity, boolean elsewhere) {
+        return !openTo.requiresUser(elsewhere) || identity.isKnown() ? identity : identity.denyRemote();
     }
 
     @Override
     public Optional<String> remoteRejection(Supplier<AuthenticationResult> signed, ClientConnection connection) {
-        if (openToEverybody || !connection.isRemoteHost()) {
+        if (!openTo.requiresUser(connection.isRemoteHost())) {
             return Optional.empty();
         }
         AuthenticationResult key = signed.get();
@@ -169,22 +174,22 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
                 key.equals(AuthenticationResult.NONE) && !connection.user().isEmpty()
                         ? table.certified(connection.user(), connection.userSinceMillis())
                         : key;
-        return keptOut(blockIfRemote(identity, true)).map(BrokerError::text);
+        return keptOut(blockIfAnonymous(identity, true)).map(BrokerError::text);
     }
 
-    private static Optional<BrokerError> keptOut(AuthenticationResult identity) {
+    private Optional<BrokerError> keptOut(AuthenticationResult identity) {
         return identity.isRemoteDenied()
-                ? Optional.of(new BrokerError(ErrorCode.UNAUTHORIZED, identity.problem()))
+                ? Optional.of(new BrokerError(ErrorCode.UNAUTHORIZED, identity.denialText(trustsLocalAddresses())))
                 : Optional.empty();
     }
 
     /**
-     * Returns an error if the client is anonymous, connects from another machine, and such clients are not allowed. The
+     * Returns an error if the client is anonymous and {@link OpenTo} requires a user from it. The
      * request's signature is verified only if the result depends on it.
      */
     private Optional<BrokerError> keptOut(
             ClientHeaders headers, Function<ClientHeaders, AuthenticationResult> identity) {
-        return openToEverybody || !headers.remote() ? Optional.empty() : keptOut(identity.apply(headers));
+        return openTo.requiresUser(headers.remote()) ? keptOut(identity.apply(headers)) : Optional.empty();
     }
 
     @Override
@@ -212,7 +217,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
      */
     public AuthenticationResult identifyRelayed(ClientHeaders headers) {
         return RemotingSignature.of(headers)
-                .map(remoting -> blockIfRemote(
+                .map(remoting -> blockIfAnonymous(
                         table.identify(remoting.accessKey(), remoting.signed(), remoting.signature()),
                         headers.remote()))
                 .orElseGet(() -> identify(headers));
@@ -258,7 +263,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
 
     @Override
     public boolean allows(Caller caller, Action action, Resource resource, String name) {
-        if (!openToEverybody && caller.identity().isRemoteDenied()) {
+        if (openTo != OpenTo.EVERYBODY && caller.identity().isRemoteDenied()) {
             return false;
         }
         AccessTable now = table;
@@ -400,7 +405,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
      * machine.
      */
     public boolean ignoresKeys() {
-        return table.isOff() && openToEverybody;
+        return table.isOff() && openTo == OpenTo.EVERYBODY;
     }
 
     /** Returns this replica's current users and permissions. */

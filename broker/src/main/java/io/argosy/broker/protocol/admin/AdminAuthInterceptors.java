@@ -94,7 +94,7 @@ final class AdminAuthInterceptors {
                                     .orElse("")
                             : by.getPrincipal(),
                     isHere ? addressOf(call) : by.getAddress(),
-                    isPrivate(call),
+                    isPrivate(call, rights),
                     isPassedOn,
                     rights.table());
             return Contexts.interceptCall(operator.in(Context.current()), call, headers, next);
@@ -135,7 +135,7 @@ final class AdminAuthInterceptors {
                 auditor.failedLogin(address, AccessTable.accessKey(told.authorization()), identity.problem());
                 return reject(call, Status.UNAUTHENTICATED, identity.problem());
             }
-            AdminCaller operator = new AdminCaller(identity.user(), "", address, isPrivate(call), false, table);
+            AdminCaller operator = new AdminCaller(identity.user(), "", address, isPrivate(call, rights), false, table);
             ServerCall<Q, A> watched = new DenialAuditingCall<>(call, operator, auditor);
             if (!operator.isPrivate() && table.signaturesExpire()) {
                 return reject(
@@ -197,9 +197,10 @@ final class AdminAuthInterceptors {
         return call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
     }
 
-    private static boolean isPrivate(ServerCall<?, ?> call) {
+    private static boolean isPrivate(ServerCall<?, ?> call, ClientAuthorizer rights) {
         return ClientConnection.isEncrypted(call)
-                || (remote(call) instanceof InetSocketAddress address
+                || (rights.trustsLocalAddresses()
+                        && remote(call) instanceof InetSocketAddress address
                         && address.getAddress().isLoopbackAddress());
     }
 }

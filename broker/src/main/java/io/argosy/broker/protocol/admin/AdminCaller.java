@@ -18,7 +18,7 @@ import java.util.Optional;
  * @param user the user name; empty for a holder of the cluster secret
  * @param principal the name that a holder of the cluster secret declared for itself
  * @param address the remote address of the connection, as host:port
- * @param isPrivate whether the connection is encrypted or comes from the same machine
+ * @param isPrivate whether the connection is encrypted or is known to come from the same machine
  * @param isForwarded whether another replica forwarded the request
  */
 record AdminCaller(

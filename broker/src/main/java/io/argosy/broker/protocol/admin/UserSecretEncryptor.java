@@ -16,7 +16,7 @@ import java.util.Optional;
 final class UserSecretEncryptor {
 
     private static final AdminStatus READABLE = AdminResponses.failedPrecondition(
-            "a secret can be sent to another machine only over TLS. This secret was sent in plaintext"
+            "a secret can be sent to this broker only over TLS. This secret was sent in plaintext"
                     + " and may have been intercepted, so choose a different secret. Then add --tls, or"
                     + " --tls-insecure if the broker uses a self-signed certificate");
 

@@ -266,7 +266,7 @@ public record ConfigValueType<T>(String name, String allowed, Function<String, T
     }
 
     private static String lowerCase(Enum<?> constant) {
-        return constant.name().toLowerCase(Locale.ROOT);
+        return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     /**

@@ -36,6 +36,16 @@ public record AuthenticationResult(String user, String problem) {
         return problem.startsWith(KEPT_OUT);
     }
 
+    /**
+     * Returns the error text for a client that {@link #denyRemote} has denied. The problem text itself is the same for
+     * all values of {@code client.openTo}, because replicas of older versions must recognize it.
+     */
+    public String denialText(boolean onlyRemoteClients) {
+        return onlyRemoteClients
+                ? problem
+                : "this port needs a user from all clients (client.openTo): " + problem.substring(KEPT_OUT.length());
+    }
+
     static AuthenticationResult of(String user) {
         return new AuthenticationResult(user, "");
     }

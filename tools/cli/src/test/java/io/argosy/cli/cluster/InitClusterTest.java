@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.BrokerConfigFile;
 import io.argosy.broker.hosts.HostList;
+import io.argosy.broker.leader.access.OpenTo;
 import io.argosy.cli.Run;
 import io.argosy.server.config.HostPort;
 import io.argosy.wire.auth.ClusterSecret;
@@ -40,7 +41,7 @@ final class InitClusterTest {
         assertThat(config.nameServers()).map(HostPort::toString).containsExactly("mq1:8082", "mq2:8082", "mq3:8082");
         assertThat(config.hosts().flatMap(HostList::bootstrapAt).orElseThrow()).isBetween(before, Instant.now());
         assertThat(config.listen().peer()).hasToString("0.0.0.0:10912");
-        assertThat(config.openToEverybody()).isFalse();
+        assertThat(config.openTo()).isEqualTo(OpenTo.THIS_MACHINE);
         assertThat(config.secretFile()).hasToString("/etc/argosy/cluster.secret");
         assertThat(ClusterSecret.load(out().resolve("cluster.secret"))).isNotNull();
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(out().resolve("cluster.secret"))))
