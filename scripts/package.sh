@@ -188,13 +188,14 @@ fi
 lay_out_deb() {
   local root=$out/deb/root
   mkdir -p "$root/usr/share/argosy" "$root/usr/share/doc/argosy" "$root/usr/share/bash-completion/completions" \
-    "$root/usr/lib/systemd/system" "$root/etc/argosy" "$root/etc/default"
+    "$root/usr/lib/systemd/system" "$root/etc/argosy" "$root/etc/default" "$root/etc/needrestart/conf.d"
   cp -r "$archive/." "$root/usr/share/argosy/"
   rm -r "$root/usr/share/argosy/conf"
   only_linux "$root/usr/share/argosy/lib" -glibc
   cp LICENSE "$root/usr/share/doc/argosy/copyright"
   cp packaging/src/systemd/* "$root/usr/lib/systemd/system/"
   cp packaging/src/deb/default "$root/etc/default/argosy"
+  cp packaging/src/deb/needrestart.conf "$root/etc/needrestart/conf.d/argosy.conf"
   configuration "$root/etc/argosy" /etc/argosy /var/lib/argosy '# '
   "$archive/bin/argosy" generate-completion >"$root/usr/share/bash-completion/completions/argosy"
   mkdir -p "$out/deb/control"

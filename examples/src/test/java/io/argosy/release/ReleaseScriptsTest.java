@@ -140,6 +140,23 @@ final class ReleaseScriptsTest {
     }
 
     @Test
+    void needrestartSkipsEveryServiceOfTheDebianPackageAndKeepsItsOwnRules() throws Exception {
+        String printRestartedServices = """
+                our %nrconf = (override_rc => {qr(^dbus) => 0});
+                defined do './packaging/src/deb/needrestart.conf' or die $@ || $!;
+                my $rules = $nrconf{override_rc};
+                for my $service (map { s{.*/}{}r =~ s/[@]/\\@g1/r } @ARGV) {
+                    print $service unless grep { $service =~ $_ && !$rules->{$_} } keys %$rules;
+                }
+                """;
+        List<String> command =
+                new ArrayList<>(List.of(tool("perl"), "-e", printRestartedServices, "dbus.service", "cron.service"));
+        command.addAll(files("packaging/src/systemd"));
+
+        assertThat(run(ROOT, command)).isEqualTo(new Result(0, "cron.service"));
+    }
+
+    @Test
     void actionlintAcceptsTheWorkflows() throws Exception {
         List<String> command = new ArrayList<>(List.of(tool("actionlint"), "-shellcheck", tool("shellcheck")));
         command.addAll(files(".github/workflows"));
