@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  *   <li>{@code /metrics} returns the metrics in Prometheus text format.
  *   <li>{@code /livez} always returns 200.
  *   <li>{@code /readyz} returns 200 if the process is ready, and otherwise 503 with one line per reason. Any notes for
- *       operators follow.
+ *       operators follow. With {@code ?exclude=NAME}, the named check is reported but does not affect the status.
  * </ul>
  */
 public final class MetricsAndHealthServer implements AutoCloseable {
@@ -104,8 +104,9 @@ public final class MetricsAndHealthServer implements AutoCloseable {
 
     private static void answerReadiness(HttpExchange exchange, ReadinessChecks readiness) throws IOException {
         Map<String, String> problems = readiness.problems();
-        boolean ready = problems.isEmpty();
-        String body = (ready ? "ready\n" : lines(problems)) + lines(readiness.notes());
+        String query = exchange.getRequestURI().getQuery();
+        boolean ready = problems.keySet().stream().allMatch(name -> ("exclude=" + name).equals(query));
+        String body = (ready ? "ready\n" : "") + lines(problems) + lines(readiness.notes());
         answer(exchange, ready ? 200 : 503, PLAIN_TEXT, body);
     }
 

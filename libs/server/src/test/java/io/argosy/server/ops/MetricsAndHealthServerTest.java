@@ -77,6 +77,20 @@ final class MetricsAndHealthServerTest {
     }
 
     @Test
+    void anExcludedCheckIsReportedButOnlyTheOtherChecksDecide() throws Exception {
+        readiness.check("backup", () -> Optional.of("handed over"));
+
+        HttpResponse<String> starting = get("/readyz?exclude=backup");
+        readiness.open();
+        HttpResponse<String> started = get("/readyz?exclude=backup");
+
+        assertThat(starting.statusCode()).isEqualTo(503);
+        assertThat(started.statusCode()).isEqualTo(200);
+        assertThat(started.body()).isEqualTo("ready\nbackup: handed over\n");
+        assertThat(get("/readyz").statusCode()).isEqualTo(503);
+    }
+
+    @Test
     void noteIsReportedWithoutAffectingReadiness() throws Exception {
         readiness.note("name servers", () -> Optional.of("one refuses this replica"));
 

@@ -84,10 +84,10 @@ final class BackupCommandsTest {
         }
     }
 
-    private int leaderReadiness() throws IOException {
+    private int leaderReadiness(String query) throws IOException {
         HostPort ops = cluster.replicas().broker(cluster.replicas().leader()).opsAddress();
         var connection = (HttpURLConnection)
-                URI.create("http://" + ops + "/readyz").toURL().openConnection();
+                URI.create("http://" + ops + "/readyz" + query).toURL().openConnection();
         try {
             return connection.getResponseCode();
         } finally {
@@ -96,7 +96,10 @@ final class BackupCommandsTest {
     }
 
     private void expectFenced(String reason) throws IOException {
-        assertThat(leaderReadiness()).isEqualTo(503);
+        assertThat(leaderReadiness("")).isEqualTo(503);
+        assertThat(leaderReadiness("?exclude=backup"))
+                .as("the Helm chart's probe")
+                .isEqualTo(200);
         assertThat(leaderMetrics()).containsPattern("argosy_backup_fenced\\S* 1");
         for (Run rejected : List.of(
                 run("produce", "orders", "-m", "late"),
@@ -145,7 +148,7 @@ final class BackupCommandsTest {
         expectFenced("handed over to another cluster");
 
         succeed("backup", "hand-over", "--cancel");
-        assertThat(leaderReadiness()).isEqualTo(200);
+        assertThat(leaderReadiness("")).isEqualTo(200);
         succeed("produce", "orders", "-m", "second");
         archive().seal(head.timeline(), new Seal(Seal.Reason.TAKE_OVER, new UUID(7, 7), head.writtenMillis()));
         awaitStates("taken-over", "archiving");
