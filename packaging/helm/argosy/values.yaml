@@ -1,11 +1,20 @@
 # docs/operate/kubernetes.md has the procedures that use these values.
+#
+# To remove a default under "resources" or "podSecurityContext", set it to "". Helm can ignore a null in a parent chart.
+
+# Replaces "argosy" in names and labels. Each copy of this chart in one release needs its own.
+# Do not change either name after the installation, because the pods would get new, empty volumes.
+nameOverride: ""
+# Replaces the prefix of all resource names, which is RELEASE-argosy by default.
+fullnameOverride: ""
 
 image:
+  # If the repository names no registry, global.imageRegistry applies.
   repository: argosy
-  # An empty tag means the chart's appVersion.
+  # A tag or sha256:DIGEST. An empty tag means the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent
-  # Names of Secrets with registry credentials.
+  # Names of Secrets with registry credentials, in addition to global.imagePullSecrets.
   pullSecrets: []
 
 # The existing Secret that holds the cluster secret. The chart never generates it, because a replaced cluster secret
@@ -15,9 +24,11 @@ clusterSecret:
   key: cluster.secret
 
 # The broker groups, by name. A name has lower-case letters and digits, and starts with a letter.
-# Each entry can override every value under "broker". To omit g1, set it to null.
+# Each entry can override every value under "broker".
 groups:
   g1:
+    # false omits the broker group.
+    enabled: true
     # The replicas create the broker group if they all run with empty volumes within one hour after this time, such as
     # 2027-01-15T09:00:00Z. Set it once and keep it. If it is empty, run "argosy raft bootstrap" yourself.
     bootstrapAt: ""
@@ -50,8 +61,8 @@ broker:
   # Broker configuration keys, nested or dotted; see docs/reference/configuration.md.
   config:
     client:
-      # Clients need a user. With "everybody", they need none until you enable access control.
-      openTo: this-machine
+      # Clients need a user, even behind a sidecar. With "everybody", they need none until you enable access control.
+      openTo: users
   # The memory includes the JVM of the preStop hook. There is no CPU limit, because throttling causes elections.
   resources:
     requests: {cpu: 1, memory: 3Gi}
@@ -96,10 +107,12 @@ logFormat: text
 
 # The certificate of the client ports. Set either issuerRef or secretName. Traffic between servers is always encrypted.
 tls:
-  # A cert-manager issuer, such as {name: my-ca, kind: ClusterIssuer}. It must provide ca.crt.
+  # A cert-manager issuer, such as {name: my-ca, kind: ClusterIssuer}.
   issuerRef: {}
-  # An existing Secret with tls.crt, tls.key and ca.crt.
+  # An existing Secret with tls.crt and tls.key.
   secretName: ""
+  # The Secret's entry with the certificates that the CLI and the console trust. If there is no ca.crt, use tls.crt.
+  caEntry: ca.crt
   # Rejects plaintext clients.
   required: false
   # For the names in the cert-manager Certificate.
@@ -111,8 +124,10 @@ tls:
 networkPolicy:
   enabled: true
   clientsFrom: []
+  # Metrics need no login, and show all topic and consumer group names. To admit Prometheus from another namespace, add:
+  #   - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}
   metricsFrom:
-    - namespaceSelector: {}
+    - podSelector: {}
   consoleFrom:
     - podSelector: {}
 
@@ -124,7 +139,7 @@ monitoring:
   labels: {}
   interval: 30s
 
-# The security context of all pods. On OpenShift, set the three IDs to null.
+# The security context of all pods. On OpenShift, set the three IDs to "".
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 1000

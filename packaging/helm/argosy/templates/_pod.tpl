@@ -1,7 +1,7 @@
 {{/* The labels and annotations of a pod. Takes a workload. */}}
-{{- define "argosy.podMetadata" -}}
+{{- define "io.argosy.podMetadata" -}}
 labels:
-  {{- merge (include "argosy.selector" . | fromYaml) (.podLabels | default dict) | toYaml | nindent 2 }}
+  {{- merge (include "io.argosy.selector" . | fromYaml) (.podLabels | default dict) | toYaml | nindent 2 }}
 {{- $annotations := .podAnnotations | default dict | deepCopy }}
 {{- with .config }}
 {{- /* Unlike a ConfigMap, an annotation changes only when the pod is replaced. See ADR 49. */}}
@@ -14,13 +14,17 @@ annotations:
 {{- end }}
 
 {{/* The fields that the specs of all pods have, except for the containers. Takes a workload. */}}
-{{- define "argosy.podSpec" -}}
+{{- define "io.argosy.podSpec" -}}
 {{- $values := .root.Values -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
 securityContext:
-  {{- toYaml $values.podSecurityContext | nindent 2 }}
-{{- with $values.image.pullSecrets }}
+  {{- include "io.argosy.withoutEmpty" $values.podSecurityContext | nindent 2 }}
+{{- $pullSecrets := $values.image.pullSecrets | default list }}
+{{- range ($values.global).imagePullSecrets }}
+{{- $pullSecrets = append $pullSecrets (and (kindIs "map" .) .name | default .) }}
+{{- end }}
+{{- with uniq $pullSecrets }}
 imagePullSecrets:
   {{- range . }}
   - name: {{ quote . }}
@@ -41,13 +45,13 @@ volumes:
       items:
         - key: {{ quote $values.clusterSecret.key }}
           path: cluster.secret
-  {{- with include "argosy.tlsSecret" .root }}
+  {{- with include "io.argosy.tlsSecret" .root }}
   - name: tls
     secret:
       secretName: {{ quote . }}
       defaultMode: 288 # 0440
       items:
-        - {key: ca.crt, path: ca.crt}
+        - {key: {{ $values.tls.caEntry | default "ca.crt" | quote }}, path: ca.crt}
         {{- if $.config }}
         - {key: tls.crt, path: tls.crt}
         - {key: tls.key, path: tls.key}
@@ -67,10 +71,10 @@ volumes:
 {{- end }}
 
 {{/* The fields that all containers have. Takes a workload. */}}
-{{- define "argosy.container" -}}
+{{- define "io.argosy.container" -}}
 {{- $values := .root.Values -}}
 name: {{ .component }}
-image: {{ printf "%s:%s" $values.image.repository ($values.image.tag | default .root.Chart.AppVersion) | quote }}
+image: {{ include "io.argosy.image" .root | quote }}
 imagePullPolicy: {{ $values.image.pullPolicy }}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext:
@@ -79,7 +83,7 @@ securityContext:
   capabilities:
     drop: [ALL]
 resources:
-  {{- toYaml .resources | nindent 2 }}
+  {{- include "io.argosy.withoutEmpty" .resources | nindent 2 }}
 {{- with .ports }}
 ports:
   {{- range $name, $port := . }}
@@ -87,26 +91,15 @@ ports:
   {{- end }}
 {{- end }}
 env:
-  {{- /* With these variables, "kubectl exec POD -- argosy ..." needs no connection options. */}}
-  - name: ARGOSY_ENDPOINTS
-    value: {{ include "argosy.namesrvAddresses" (dict "root" .root "port" 8081) }}
-  - name: ARGOSY_SECRET_FILE
-    value: /etc/argosy/secret/cluster.secret
-  {{- if include "argosy.tlsSecret" .root }}
-  - name: ARGOSY_TLS_CA
-    value: /etc/argosy/tls/ca.crt
+  {{- /* A user's variable replaces the chart's, because server-side apply rejects duplicate names. */}}
+  {{- $replaced := list }}
+  {{- range .env }}
+  {{- $replaced = append $replaced .name }}
   {{- end }}
-  - name: ARGOSY_LOG_FORMAT
-    value: {{ $values.logFormat }}
-  {{- if eq .component "broker" }}
-  - name: ARGOSY_SELF
-    valueFrom:
-      fieldRef:
-        fieldPath: metadata.name
+  {{- range include "io.argosy.env" . | fromYamlArray }}
+  {{- if not (has .name $replaced) }}
+  {{- list . | toYaml | nindent 2 }}
   {{- end }}
-  {{- with .javaOptions }}
-  - name: ARGOSY_JAVA_OPTS
-    value: {{ quote . }}
   {{- end }}
   {{- with .env }}
   {{- toYaml . | nindent 2 }}
@@ -115,7 +108,7 @@ volumeMounts:
   {{- /* No mount has a subPath, because Kubernetes would not update it when the Secret changes. */}}
   - {name: tmp, mountPath: /tmp}
   - {name: secret, mountPath: /etc/argosy/secret, readOnly: true}
-  {{- if include "argosy.tlsSecret" .root }}
+  {{- if include "io.argosy.tlsSecret" .root }}
   - {name: tls, mountPath: /etc/argosy/tls, readOnly: true}
   {{- end }}
   {{- if .config }}
@@ -127,4 +120,42 @@ volumeMounts:
   {{- with .volumeMounts }}
   {{- toYaml . | nindent 2 }}
   {{- end }}
+{{- end }}
+
+{{/* The chart's variables, with which "kubectl exec POD -- argosy ..." needs no connection options. Takes a workload. */}}
+{{- define "io.argosy.env" -}}
+- name: ARGOSY_ENDPOINTS
+  value: {{ include "io.argosy.namesrvAddresses" (dict "root" .root "port" 8081) }}
+- name: ARGOSY_SECRET_FILE
+  value: /etc/argosy/secret/cluster.secret
+{{- if include "io.argosy.tlsSecret" .root }}
+- name: ARGOSY_TLS_CA
+  value: /etc/argosy/tls/ca.crt
+{{- end }}
+- name: ARGOSY_LOG_FORMAT
+  value: {{ .root.Values.logFormat }}
+{{- if eq .component "broker" }}
+- name: ARGOSY_SELF
+  valueFrom:
+    fieldRef:
+      fieldPath: metadata.name
+{{- end }}
+{{- with .javaOptions }}
+- name: ARGOSY_JAVA_OPTS
+  value: {{ quote . }}
+{{- end }}
+{{- end }}
+
+{{/* A dictionary as YAML, without nulls, empty strings and empty dictionaries at any depth. */}}
+{{- define "io.argosy.withoutEmpty" -}}
+{{- $kept := dict }}
+{{- range $key, $value := . }}
+  {{- if kindIs "map" $value }}
+    {{- $value = include "io.argosy.withoutEmpty" $value | fromYaml }}
+  {{- end }}
+  {{- if not (has (toJson $value) (list "null" `""` "{}")) }}
+    {{- $_ := set $kept $key $value }}
+  {{- end }}
+{{- end }}
+{{- toYaml $kept }}
 {{- end }}

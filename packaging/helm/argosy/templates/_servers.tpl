@@ -1,20 +1,20 @@
 {{/* The StatefulSet, the disruption budget and the per-pod Services of name servers or a broker group. Takes a workload. */}}
-{{- define "argosy.servers" -}}
+{{- define "io.argosy.servers" -}}
 {{- $root := .root }}
-{{- $selector := include "argosy.selector" . }}
+{{- $selector := include "io.argosy.selector" . }}
 {{- $configFile := printf "/etc/argosy/config/%s.yaml" .component }}
 {{- /* Kubernetes appends 11 characters to this name in a pod label, which has at most 63. */}}
 {{- if not (regexMatch "^[a-z][-a-z0-9]{0,51}$" .name) }}
-{{- fail (printf "the name %s must start with a letter and have at most 52 letters, digits and hyphens: change the name of the release or the broker group" .name) }}
+{{- fail (printf "the name %s must start with a letter and have at most 52 letters, digits and hyphens: set fullnameOverride, or change the name of the broker group" .name) }}
 {{- end }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  {{- include "argosy.metadata" (pick . "root" "name") | nindent 2 }}
+  {{- include "io.argosy.metadata" (pick . "root" "name") | nindent 2 }}
 spec:
   replicas: {{ if .stopped }}0{{ else }}{{ .replicas }}{{ end }}
-  serviceName: {{ include "argosy.name" $root }}-headless
+  serviceName: {{ include "io.argosy.name" $root }}-headless
   # A replica is ready only when its broker group has a quorum, so an ordered start would never finish.
   podManagementPolicy: Parallel
   minReadySeconds: 10
@@ -23,10 +23,11 @@ spec:
       {{- $selector | nindent 6 }}
   template:
     metadata:
-      {{- include "argosy.podMetadata" . | nindent 6 }}
+      {{- include "io.argosy.podMetadata" . | nindent 6 }}
     spec:
-      {{- include "argosy.podSpec" . | nindent 6 }}
-      terminationGracePeriodSeconds: {{ if .group }}120{{ else }}30{{ end }}
+      {{- include "io.argosy.podSpec" . | nindent 6 }}
+      {{- /* The drain waits up to 60 s for the other replicas, and up to 70 s for remoting producers. */}}
+      terminationGracePeriodSeconds: {{ if .group }}180{{ else }}30{{ end }}
       {{- if $root.Values.spread.nodes }}
       affinity:
         podAntiAffinity:
@@ -46,7 +47,7 @@ spec:
               {{- $selector | nindent 14 }}
       {{- end }}
       containers:
-        - {{ include "argosy.container" . | indent 10 | trim }}
+        - {{ include "io.argosy.container" . | indent 10 | trim }}
           command: [argosy, {{ .component }}, --config, {{ $configFile }}]
           # /livez responds before log recovery starts, so the startup probe covers only the start of the JVM.
           startupProbe:
@@ -60,7 +61,8 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: {path: /readyz, port: ops}
+            {{- /* A fenced replica counts as ready, because it would otherwise block rollouts and node drains. */}}
+            httpGet: {path: "/readyz{{ if .group }}?exclude=backup{{ end }}", port: ops}
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 3
@@ -89,10 +91,10 @@ spec:
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  {{- include "argosy.metadata" (pick . "root" "name") | nindent 2 }}
+  {{- include "io.argosy.metadata" (pick . "root" "name") | nindent 2 }}
 spec:
   maxUnavailable: 1
-  {{- if hasKey .config "restore.from" }}
+  {{- if get .config "restore.from" }}
   # The pods of a standby are never ready, so the default policy would block every drain of their nodes.
   unhealthyPodEvictionPolicy: AlwaysAllow
   {{- end }}
@@ -106,16 +108,16 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "argosy.metadata" (dict "root" $root "name" $pod) | nindent 2 }}
+  {{- include "io.argosy.metadata" (dict "root" $root "name" $pod) | nindent 2 }}
 spec:
-  # Servers must reach each other to become ready.
+  # Servers must reach each other to become ready, and clients must reach a terminating pod while it drains.
   publishNotReadyAddresses: true
   selector:
     {{- $selector | nindent 4 }}
     statefulset.kubernetes.io/pod-name: {{ $pod }}
   ports:
     {{- range $name, $port := $.ports }}
-    - {name: {{ $name }}, port: {{ $port }}, targetPort: {{ $name }}}
+    - {name: {{ $name }}, port: {{ $port }}, targetPort: {{ $name }}{{ if ne $name "ops" }}, appProtocol: tcp{{ end }}}
     {{- end }}
 {{- end }}
 {{- end }}

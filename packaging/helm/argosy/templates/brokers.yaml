@@ -1,4 +1,4 @@
-{{- range $group := include "argosy.brokerGroups" . | fromJsonArray }}
+{{- range $group := include "io.argosy.brokerGroups" . | fromJsonArray }}
 {{- $_ := set $group "root" $ }}
 
 {{- /* A time that is computed at each upgrade would allow a second bootstrap after the loss of all volumes. */}}
@@ -9,19 +9,19 @@
 {{- end }}
 {{- end }}
 
-{{- include "argosy.servers" . }}
+{{- include "io.argosy.servers" . }}
 
 {{- if eq .address "shared" }}
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "argosy.metadata" (pick . "root" "name") | nindent 2 }}
+  {{- include "io.argosy.metadata" (pick . "root" "name") | nindent 2 }}
 spec:
   selector:
-    {{- include "argosy.selector" . | nindent 4 }}
+    {{- include "io.argosy.selector" . | nindent 4 }}
   ports:
-    - {name: client, port: {{ .ports.client }}, targetPort: client}
+    - {name: client, port: {{ .ports.client }}, targetPort: client, appProtocol: tcp}
 {{- end }}
 
 {{- range $name, $balancer := .external }}
@@ -30,7 +30,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "argosy.metadata" (dict "root" $ "name" $name) | nindent 2 }}
+  {{- include "io.argosy.metadata" (dict "root" $ "name" $name) | nindent 2 }}
   {{- with $service.annotations }}
   annotations:
     {{- range $key, $value := . }}
@@ -39,16 +39,23 @@ metadata:
   {{- end }}
 spec:
   type: {{ $service.type }}
+  {{- if .pod }}
+  # Clients must reach a terminating pod while it drains.
+  publishNotReadyAddresses: true
+  {{- end }}
   {{- with $service.loadBalancerSourceRanges }}
+  {{- if ne $service.type "LoadBalancer" }}
+  {{- fail (printf "groups.%s.externalService: loadBalancerSourceRanges needs the type LoadBalancer; set it to []" $group.group) }}
+  {{- end }}
   loadBalancerSourceRanges: {{ toJson . }}
   {{- end }}
   selector:
-    {{- include "argosy.selector" $group | nindent 4 }}
+    {{- include "io.argosy.selector" $group | nindent 4 }}
     {{- with .pod }}
     statefulset.kubernetes.io/pod-name: {{ . }}
     {{- end }}
   ports:
-    - {name: client, port: {{ .port }}, targetPort: client}
+    - {name: client, port: {{ .port }}, targetPort: client, appProtocol: tcp}
 {{- end }}
 
 {{- range $ordinal := .recoveryPods }}
@@ -63,12 +70,12 @@ kind: Pod
 metadata:
   name: {{ $replica }}-recovery
   namespace: {{ $.Release.Namespace | quote }}
-  {{- include "argosy.podMetadata" $pod | nindent 2 }}
+  {{- include "io.argosy.podMetadata" $pod | nindent 2 }}
 spec:
-  {{- include "argosy.podSpec" $pod | nindent 2 }}
+  {{- include "io.argosy.podSpec" $pod | nindent 2 }}
   terminationGracePeriodSeconds: 1
   containers:
-    - {{ include "argosy.container" $pod | indent 6 | trim }}
+    - {{ include "io.argosy.container" $pod | indent 6 | trim }}
       # The image has no sleep command, so the shell waits for input.
       command: [sh, -c, read line]
       stdin: true

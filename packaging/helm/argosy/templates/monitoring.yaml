@@ -1,6 +1,10 @@
 {{- $monitoring := .Values.monitoring }}
-{{- $metadata := include "argosy.metadata" (dict "root" . "name" (include "argosy.name" .) "labels" $monitoring.labels) }}
+{{- $metadata := include "io.argosy.metadata" (dict "root" . "name" (include "io.argosy.name" .) "labels" $monitoring.labels) }}
+{{- $alerts := .Files.Get "files/alerts.yaml" }}
 {{- if $monitoring.serviceMonitor }}
+{{- $job := list "argosy" .Release.Namespace .Release.Name .Values.nameOverride | compact | join "/" }}
+{{- /* Without the job, the metrics of another cluster would suppress this alert. */}}
+{{- $alerts = replace "absent(argosy_up)" (printf "absent(argosy_up{job=%q})" $job) $alerts }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
@@ -9,14 +13,14 @@ metadata:
 spec:
   selector:
     matchLabels:
-      {{- include "argosy.releaseSelector" . | nindent 6 }}
+      {{- include "io.argosy.releaseSelector" . | nindent 6 }}
       app.kubernetes.io/component: metrics
   endpoints:
     - port: ops
       interval: {{ $monitoring.interval }}
       relabelings:
         # The alert rules select jobs whose name starts with "argosy", and compare the servers of one job.
-        - {action: replace, targetLabel: job, replacement: argosy/{{ .Release.Namespace }}/{{ .Release.Name }}}
+        - {action: replace, targetLabel: job, replacement: {{ $job }}}
         # Only "instance" may identify a server. The alert rules drop that label to keep firing after a leader change.
         - {action: replace, sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance}
         - {action: labeldrop, regex: pod|container}
@@ -29,5 +33,5 @@ metadata:
   {{- $metadata | nindent 2 }}
 spec:
   groups:
-    {{- (.Files.Get "files/alerts.yaml" | fromYaml).groups | required "files/alerts.yaml has no alert rules: copy the chart with the target of this symbolic link" | toYaml | nindent 4 }}
+    {{- (fromYaml $alerts).groups | required "files/alerts.yaml has no alert rules: copy the chart with the target of this symbolic link" | toYaml | nindent 4 }}
 {{- end }}

@@ -76,7 +76,7 @@ final class ChartProcessesIT {
     @Test
     void aLostVolumeIsReplacedAndASecondGroupIsAddedBehindSharedAddressesWithTls() throws Exception {
         createCertificate();
-        upgrade("broker.address=shared,logFormat=json,tls.secretName=tls,tls.required=true");
+        upgrade("broker.address=shared,logFormat=json,tls.secretName=tls,tls.caEntry=tls.crt,tls.required=true");
         Load load = new Load();
         assertThat(argosy("produce orders -m anonymous").failed()).contains("UNAUTHORIZED");
 
@@ -163,6 +163,26 @@ final class ChartProcessesIT {
         assertThat(consume("orders")).containsExactlyInAnyOrderElementsOf(sent);
     }
 
+    @Test
+    void aFencedGroupIsUpdatedOnePodAtATimeAndThenServesOnlyUsers() throws Exception {
+        upgrade("namesrv.replicas=1,broker.config.client.openTo=this-machine,broker.config.backup.url=file:/backup,"
+                + "broker.volumes[0].name=backup,broker.volumes[0].persistentVolumeClaim.claimName=backup,"
+                + "broker.volumeMounts[0].name=backup,broker.volumeMounts[0].mountPath=/backup");
+        List<String> sent = new Load().finish();
+        argosy("backup enable").succeeded();
+        await().until(() -> argosy("backup status").out().contains("archiving"));
+        argosy("backup hand-over --yes").succeeded();
+
+        upgrade("broker.config.client.openTo=users");
+
+        assertThat(cluster.takeHooks())
+                .hasSize(3)
+                .allSatisfy(hook -> hook.result().succeeded());
+        argosy("backup hand-over --cancel").succeeded();
+        assertThat(consume("orders")).containsExactlyInAnyOrderElementsOf(sent);
+        assertThat(argosy("produce orders -m anonymous").failed()).contains("UNAUTHORIZED");
+    }
+
     /** A producer that sends numbered messages to the topic orders as the user app. */
     private final class Load {
 
@@ -241,7 +261,6 @@ final class ChartProcessesIT {
                         "-out",
                         secret.resolve("tls.crt").toString()))
                 .succeeded();
-        Files.copy(secret.resolve("tls.crt"), secret.resolve("ca.crt"));
     }
 
     private void awaitHealthy() {

@@ -53,7 +53,7 @@ final class ChartRenderingIT {
         assertThat(defaults.resources().stream().map(each -> each.get("kind").asText()))
                 .containsOnly("StatefulSet", "Service", "PodDisruptionBudget", "NetworkPolicy");
         assertThat(defaults.configFile("argosy-g1"))
-                .contains("client.openTo: this-machine")
+                .contains("client.openTo: users")
                 .doesNotContain("bootstrap");
     }
 
@@ -112,7 +112,7 @@ final class ChartRenderingIT {
         assertThat(spec("argosy-g1")
                         .at("/template/spec/terminationGracePeriodSeconds")
                         .asInt())
-                .isEqualTo(120);
+                .isEqualTo(180);
         assertThat(broker.at("/resources/limits").has("cpu")).isFalse();
         assertThat(container(everything, "argosy-one").has("lifecycle")).isFalse();
     }
@@ -142,8 +142,10 @@ final class ChartRenderingIT {
                 .filteredOn(service -> service.at("/spec/type").asText().equals("LoadBalancer"))
                 .hasSize(1 + 5);
         assertThat(everything.get("Service", "argosy-one-external").at("/spec/ports"))
-                .isEqualTo(yaml("[{name: client, port: 443, targetPort: client}]"));
+                .isEqualTo(yaml("[{name: client, port: 443, targetPort: client, appProtocol: tcp}]"));
         assertThat(third.at("/spec/ports/0/port").asInt()).isEqualTo(10913);
+        assertThat(third.at("/spec/publishNotReadyAddresses").asBoolean()).isTrue();
+        assertThat(texts(third.at("/spec/loadBalancerSourceRanges"))).containsExactly("192.0.2.0/24");
         assertThat(third.at("/metadata/annotations")).isEqualTo(yaml("example.com/hostname: mq3.example.com"));
         assertThat(third.at("/spec/selector/statefulset.kubernetes.io~1pod-name")
                         .asText())
@@ -179,13 +181,70 @@ final class ChartRenderingIT {
     }
 
     @Test
+    void byDefaultOnlyTheNamespaceOfTheReleaseReadsTheMetrics() {
+        assertThat(defaults.get("NetworkPolicy", "argosy").at("/spec/ingress/2/from"))
+                .isEqualTo(yaml("[{podSelector: {}}]"));
+    }
+
+    @Test
+    void aFencedReplicaDoesNotBlockARollout() {
+        assertThat(container(defaults, "argosy-g1")
+                        .at("/readinessProbe/httpGet/path")
+                        .asText())
+                .isEqualTo("/readyz?exclude=backup");
+    }
+
+    @Test
+    void aServiceMeshIsToldToForwardWholeConnections() {
+        assertThat(everything.all("Service").stream()
+                        .flatMap(service -> service.at("/spec/ports").valueStream()))
+                .filteredOn(port -> !port.path("appProtocol").asText().equals("tcp"))
+                .extracting(port -> port.get("name").asText())
+                .containsOnly("ops", "http");
+    }
+
+    @Test
+    void podLabelsAndANewImageChangeNoImmutableField() {
+        assertThat(spec("argosy-g1").get("selector")).isEqualTo(yaml("""
+                matchLabels:
+                  app.kubernetes.io/name: argosy
+                  app.kubernetes.io/instance: argosy
+                  app.kubernetes.io/component: broker
+                  argosy/group: g1
+                """));
+        assertThat(spec("argosy-g1").at("/volumeClaimTemplates/0").properties())
+                .containsAll(yaml("{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}}")
+                        .properties());
+    }
+
+    @Test
+    void aDigestASecretWithoutACaAndAReplacedVariableGiveAValidPod() throws Exception {
+        Manifests rendered = helm.render("""
+                image: {repository: "example.com:5000/argosy", tag: "sha256:0123"}
+                tls: {secretName: tls, caEntry: tls.crt}
+                broker: {env: [{name: ARGOSY_LOG_FORMAT, value: json}]}
+                """);
+        JsonNode broker = container(rendered, "argosy-g1");
+
+        assertThat(broker.get("image").asText()).isEqualTo("example.com:5000/argosy@sha256:0123");
+        assertThat(broker.get("env"))
+                .filteredOn(variable -> variable.get("name").asText().equals("ARGOSY_LOG_FORMAT"))
+                .containsExactly(yaml("{name: ARGOSY_LOG_FORMAT, value: json}"));
+        assertThat(rendered.get("StatefulSet", "argosy-g1").findValuesAsText("key"))
+                .containsOnly("cluster.secret", "tls.crt", "tls.key");
+        assertThat(spec("argosy-g1").findValuesAsText("key")).contains("ca.crt");
+    }
+
+    @Test
     void prometheusGetsTheShippedAlertsAndScrapesOneServiceUnderTheJobNameThatTheyExpect() throws Exception {
         JsonNode monitor = everything.get("ServiceMonitor", "argosy");
+        String shipped = Files.readString(Programs.HOME.resolve("packaging/monitoring/alerts.yaml"));
 
         assertThat(everything.get("PrometheusRule", "argosy").get("spec"))
-                .isEqualTo(yaml(Files.readString(Programs.HOME.resolve("packaging/monitoring/alerts.yaml"))));
+                .isEqualTo(yaml(shipped.replace("absent(argosy_up)", "absent(argosy_up{job=\"argosy/mq/argosy\"})")))
+                .isNotEqualTo(yaml(shipped));
         assertThat(monitor.at("/spec/endpoints/0/relabelings/0/replacement").asText())
-                .startsWith("argosy");
+                .isEqualTo("argosy/mq/argosy");
         assertThat(monitor.at("/metadata/labels/release").asText()).isEqualTo("prometheus");
         assertThat(everything.all("Service"))
                 .filteredOn(service -> service.at("/metadata/labels")
@@ -221,6 +280,10 @@ final class ChartRenderingIT {
             {broker: {address: "mq:10911"}, groups: {g2: {}}}       | each broker group needs its own
             broker: {config: {peer: {port: 1}}}                     | manages the configuration key peer.port
             broker: {config: {bootstrap.at: "2027-01-15T09:00:00Z"}} | manages the configuration key bootstrap.at
+            broker: {env: [{ARGOSY_LOG_LEVEL: DEBUG}]}              | name
+            broker: {address: "mq:1", externalService: {type: ClusterIP, loadBalancerSourceRanges: [a]}} | needs the type
+            image: {repository: "argosy:1.2"}                       | move it to image.tag
+            enabled: false                                          | condition: argosy.enabled
             tls: {required: true}                                   | needs a certificate
             tls: {secretName: a, issuerRef: {name: b}}              | set only one
             """)

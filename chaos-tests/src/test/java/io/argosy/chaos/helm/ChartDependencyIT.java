@@ -1,0 +1,112 @@
+package io.argosy.chaos.helm;
+
+import static io.argosy.chaos.helm.Manifests.yaml;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Renders the packaged chart as a dependency of a parent chart that is also named argosy. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+final class ChartDependencyIT {
+
+    private Path parent;
+    private Helm helm;
+
+    @BeforeAll
+    void createParent(@TempDir Path directory) throws Exception {
+        helm = new Helm(directory);
+        parent = directory.resolve("parent");
+        // "helm create argosy" defines templates with these names.
+        Files.writeString(Files.createDirectories(parent.resolve("templates")).resolve("_helpers.tpl"), """
+                {{ define "argosy.name" }}{{ fail "the parent's name" }}{{ end }}
+                {{ define "argosy.labels" }}{{ fail "the parent's labels" }}{{ end }}
+                """);
+        for (String version : List.of("1.0.0", "2.0.0")) {
+            helm.run("package", Helm.CHART, "--version", version, "--destination", parent + "/charts")
+                    .succeeded();
+        }
+        Files.writeString(parent.resolve("Chart.yaml"), """
+                apiVersion: v2
+                name: argosy
+                version: 1.0.0
+                dependencies:
+                  - {name: argosy, version: 1.0.0, alias: first}
+                  - {name: argosy, version: 1.0.0, alias: second, condition: second.enabled, tags: [optional]}
+                  - {name: argosy, version: 2.0.0, alias: newer, condition: newer.enabled, tags: [optional]}
+                """);
+    }
+
+    @Test
+    void defaultsAreRemovedWithoutNullAndAnAliasChangesNoName() throws Exception {
+        Manifests rendered = Manifests.parse(render("""
+                first:
+                  podSecurityContext: {runAsUser: "", runAsGroup: "", fsGroup: "", seccompProfile: {type: ""}}
+                  broker: {resources: {limits: "", requests: {cpu: 0}}}
+                  groups: {g1: {enabled: false}, orders: {}}
+                second: {enabled: false}
+                """).succeeded());
+        JsonNode pod = podSpec(rendered, "shop-argosy-orders");
+
+        assertThat(rendered.all("StatefulSet"))
+                .extracting(Manifests::name)
+                .containsExactlyInAnyOrder("shop-argosy-orders", "shop-argosy-namesrv");
+        assertThat(pod.get("securityContext"))
+                .isEqualTo(yaml("{runAsNonRoot: true, fsGroupChangePolicy: OnRootMismatch}"));
+        assertThat(pod.at("/containers/0/resources")).isEqualTo(yaml("requests: {cpu: 0, memory: 3Gi}"));
+    }
+
+    @Test
+    void twoCopiesShareTheGlobalValuesButNoNameSelectorOrPrometheusJob() throws Exception {
+        Manifests rendered = Manifests.parse(render("""
+                global: {imageRegistry: mirror.example.com, imagePullSecrets: [a, {name: b}], unknown: 1}
+                first:
+                  image: {repository: team/argosy, tag: v1, pullSecrets: [a]}
+                  monitoring: {serviceMonitor: true, prometheusRule: true}
+                second:
+                  enabled: true
+                  nameOverride: audit
+                  image: {repository: example.com/argosy, tag: v1}
+                  monitoring: {serviceMonitor: true, prometheusRule: true}
+                """).succeeded());
+        JsonNode first = podSpec(rendered, "shop-argosy-g1");
+
+        assertThat(rendered.resources())
+                .allSatisfy(resource -> assertThat(resource.findValuesAsText("app.kubernetes.io/name"))
+                        .containsOnly(Manifests.name(resource).startsWith("shop-audit") ? "audit" : "argosy"))
+                .extracting(resource -> resource.get("kind") + Manifests.name(resource))
+                .doesNotHaveDuplicates();
+        assertThat(rendered.all("ServiceMonitor"))
+                .flatExtracting(monitor -> monitor.findValuesAsText("replacement"))
+                .containsExactlyInAnyOrder("argosy/mq/shop", "argosy/mq/shop/audit");
+        assertThat(first.get("imagePullSecrets")).isEqualTo(yaml("[{name: a}, {name: b}]"));
+        assertThat(first.findValuesAsText("image")).containsExactly("mirror.example.com/team/argosy:v1");
+        assertThat(podSpec(rendered, "shop-audit-g1").findValuesAsText("image"))
+                .containsExactly("example.com/argosy:v1");
+    }
+
+    @Test
+    void copiesThatWouldConflictAreRejected() throws Exception {
+        assertThat(render("second: {enabled: true}").failed()).contains("its own nameOverride");
+        assertThat(render("second: {enabled: true, nameOverride: b, fullnameOverride: shop-argosy}")
+                        .failed())
+                .contains("its own fullnameOverride");
+        assertThat(render("newer: {enabled: true, nameOverride: b}").failed()).contains("the same chart version");
+    }
+
+    /** Writes the values to the parent's own file, because Helm merges the files of {@code --values} differently. */
+    private Programs.Result render(String values) throws Exception {
+        Files.writeString(parent.resolve("values.yaml"), "tags: {optional: false}\n" + values);
+        return helm.run("template", "shop", parent.toString());
+    }
+
+    private static JsonNode podSpec(Manifests manifests, String statefulSet) {
+        return manifests.get("StatefulSet", statefulSet).at("/spec/template/spec");
+    }
+}

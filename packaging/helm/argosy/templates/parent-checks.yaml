@@ -1,0 +1,18 @@
+{{- /* Rejects mistakes in a parent chart. Renders nothing. */}}
+{{- if eq (toString .Values.enabled) "false" }}
+{{- fail (printf "enabled: false has no effect by itself: add 'condition: %s.enabled' to the dependency in the parent chart" .Chart.Name) }}
+{{- end }}
+
+{{- /* Helm passes the same Release dictionary to all charts, so each copy of this chart can record itself there. */}}
+{{- $copy := dict "alias" .Chart.Name "version" .Chart.Version "app" (include "io.argosy.appName" .) "name" (include "io.argosy.name" .) }}
+{{- $others := .Release.argosyCopies | default list }}
+{{- range $others }}
+  {{- if ne .version $copy.version }}
+    {{- fail (printf "%s and %s need the same chart version, because Helm shares their templates" .alias $copy.alias) }}
+  {{- else if eq .app $copy.app }}
+    {{- fail (printf "%s and %s would select each other's pods: give the new copy its own nameOverride" .alias $copy.alias) }}
+  {{- else if eq .name $copy.name }}
+    {{- fail (printf "%s and %s would both name their resources %s: give the new copy its own fullnameOverride" .alias $copy.alias .name) }}
+  {{- end }}
+{{- end }}
+{{- $_ := set .Release "argosyCopies" (append $others $copy) }}
