@@ -2,6 +2,7 @@ package io.argosy.client;
 
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SystemProperties;
+import io.argosy.wire.protocol.MessageBodyDecoder;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +27,9 @@ abstract sealed class ProtobufMessage extends ReceivedMessage permits DeliveredM
 
     @Override
     public ByteBuffer bodyBuffer() {
-        return message().getBody().asReadOnlyByteBuffer().slice();
+        return MessageBodyDecoder.decode(message(), MessageBodyDecoder.BYTES_MAX)
+                .asReadOnlyByteBuffer()
+                .slice();
     }
 
     @Override

@@ -15,6 +15,7 @@ import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.name.DeadLetterProperties;
 import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.MessageBodyDecoder;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.time.Instant;
@@ -61,6 +62,9 @@ public record DisplayMessage(
             Optional<String> text,
             String lacks) {
 
+        /** The limit for decompression, so that a search result needs no more memory than with uncompressed bodies. */
+        private static final int BODY_BYTES_MAX = 4 << 20;
+
         public static final OutputFields<Content> FIELDS = new OutputFields<Content>()
                 .json("bornAt", Content::bornAt)
                 .json("bornHost", Content::bornHost)
@@ -76,7 +80,7 @@ public record DisplayMessage(
 
         public static Content of(Message message, String lacks) {
             SystemProperties system = message.getSystemProperties();
-            ByteBuffer body = message.getBody().asReadOnlyByteBuffer();
+            ByteBuffer body = MessageBodyDecoder.decode(message, BODY_BYTES_MAX).asReadOnlyByteBuffer();
             return new Content(
                     at(system.getBornTimestamp()),
                     Optional.of(system.getBornHost()),
@@ -161,6 +165,7 @@ public record DisplayMessage(
     }
 
     public static DisplayMessage of(ReceivedMessage message) {
+        ByteBuffer body = message.bodyBuffer();
         return new DisplayMessage(
                 message.messageId(),
                 message.topic(),
@@ -178,8 +183,8 @@ public record DisplayMessage(
                         Optional.empty(),
                         message.keys(),
                         message.properties(),
-                        message.bodyBuffer(),
-                        Content.text(message.bodyBuffer()),
+                        body,
+                        Content.text(body),
                         ""));
     }
 
