@@ -44,7 +44,9 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.logging.LogManager;
+import java.util.stream.IntStream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
@@ -129,6 +131,20 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
             CompletionCommand.class,
             HelpCommand.class);
 
+    /** The options whose values are part of a message. */
+    private static final Set<String> CONTENT_OPTIONS = Set.of(
+            "-m",
+            "--message",
+            "-k",
+            "--key",
+            "-t",
+            "--tag",
+            "-p",
+            "--property",
+            "--prop",
+            "--partition-key",
+            "--message-group");
+
     /**
      * Returns the picocli command line with all subcommands, for tests and for programs that embed the CLI. It does not
      * use the user's saved connection profiles.
@@ -158,9 +174,19 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
         CommandHelp.install(line);
         CliExceptionHandler failures = new CliExceptionHandler();
         return line.registerConverter(Duration.class, new DurationConverter())
+                .setExpandAtFiles(!hasContentWithAtSign(words))
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setExecutionExceptionHandler(failures)
                 .setParameterExceptionHandler(failures);
+    }
+
+    /**
+     * Returns whether a body, key or other part of a message begins with {@code @}. Picocli would replace such a value
+     * with the words of the file that it names, or remove the first of two at signs.
+     */
+    private static boolean hasContentWithAtSign(String[] words) {
+        return IntStream.range(1, words.length)
+                .anyMatch(i -> words[i].startsWith("@") && CONTENT_OPTIONS.contains(words[i - 1]));
     }
 
     /** Rewrites the help text of picocli's built-in help command in the style of the other commands. */

@@ -100,6 +100,7 @@ public final class DlqCommand extends ParentCommand {
             }
             common.output()
                     .list("DeadLetter", letters.stream().map(DisplayMessage::of).toList(), FIELDS);
+            common.warnIfLimitReached(letters.size(), "--count", count);
         }
 
         private List<ReceivedMessage> read() {

@@ -61,7 +61,9 @@ public final class DelayedMessageCommand extends ParentCommand {
 
         @Override
         protected void run(AdminClient admin, BrokerGroupFanOut each) {
-            common.output().list(new ListDelayedMessages(topic, key, count).run(admin, each));
+            var rows = new ListDelayedMessages(topic, key, count).run(admin, each);
+            common.output().list(rows);
+            common.warnIfLimitReached(rows.items().size(), "--count", count);
         }
     }
 

@@ -58,6 +58,11 @@ final class InputLineReader implements AutoCloseable {
      */
     private boolean skipLineFeed;
 
+    /** Whether a line has ended with LF or CR LF. */
+    private boolean hasLineFeed;
+    /** The number of the first line that ended with CR alone, or 0. */
+    private long firstCarriageReturnLine;
+
     private InputLineReader(InputStream in, String name, int lineBytesMax) {
         this.in = in;
         this.name = name;
@@ -179,6 +184,16 @@ final class InputLineReader implements AutoCloseable {
         return emptyLines;
     }
 
+    /** Returns a warning if the line endings suggest that a CR inside a message was read as a line break. */
+    Optional<String> warning() {
+        return hasLineFeed && firstCarriageReturnLine > 0
+                ? Optional.of(TextFormatting.format(
+                        "line %,d ends with a carriage return, but other lines end with a line feed. Both were read as"
+                                + " line breaks. To send bodies that contain them, use --format json",
+                        firstCarriageReturnLine))
+                : Optional.empty();
+    }
+
     /**
      * Skips the input up to and including the given line number.
      *
@@ -214,6 +229,7 @@ final class InputLineReader implements AutoCloseable {
         if (next != END) {
             from++;
             skipLineFeed = next == '\r';
+            hasLineFeed |= next == '\n';
         }
         number++;
         return Optional.of(new Line(number, kept.toByteArray(), size));
@@ -229,6 +245,10 @@ final class InputLineReader implements AutoCloseable {
                 }
             }
             boolean skip = skipLineFeed && buffer[from] == '\n';
+            hasLineFeed |= skip;
+            if (skipLineFeed && !skip && firstCarriageReturnLine == 0) {
+                firstCarriageReturnLine = number;
+            }
             skipLineFeed = false;
             if (!skip) {
                 return buffer[from];

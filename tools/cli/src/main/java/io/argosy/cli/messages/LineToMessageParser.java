@@ -2,22 +2,14 @@ package io.argosy.cli.messages;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonParseException;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.admin.CommandFailure;
 import io.argosy.cli.messages.InputLineReader.Line;
 import io.argosy.client.Message;
-import io.argosy.wire.name.DeadLetterProperties;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 
 /** Converts the lines of an input file into messages, for {@code argosy produce --file}. */
@@ -45,6 +37,11 @@ interface LineToMessageParser {
      */
     default boolean hasExtraCells(byte[] line) {
         return false;
+    }
+
+    /** Describes the content that {@link #read} has ignored so far, if any. */
+    default Optional<String> warning() {
+        return Optional.empty();
     }
 
     /** Returns the maximum length of a line that can hold a valid message in this format. */
@@ -101,7 +98,7 @@ interface LineToMessageParser {
 
         private static TemplateFormat parse(String text) {
             List<Field> fields = new ArrayList<>();
-            ByteArrayOutputStream between = new ByteArrayOutputStream();
+            StringBuilder between = new StringBuilder();
             MessageField part = null;
             // Ignore a trailing \n in the template. Other tools' templates need it, but here each line is always one
             // message.
@@ -120,11 +117,11 @@ interface LineToMessageParser {
                     if (format.charAt(at) == '%' && !escaped) {
                         throw wrong(text, two + " is not a field");
                     }
-                    between.writeBytes((two.equals("\\t") ? "\t" : format.substring(at, at + 1)).getBytes(UTF_8));
+                    between.append(two.equals("\\t") ? '\t' : format.charAt(at));
                     at += escaped ? 2 : 1;
                     continue;
                 }
-                if (part == null ? between.size() > 0 : between.size() == 0) {
+                if (part == null ? !between.isEmpty() : between.isEmpty()) {
                     throw wrong(
                             text,
                             part == null
@@ -132,13 +129,13 @@ interface LineToMessageParser {
                                     : "fields must be separated by text, such as a space");
                 }
                 if (part != null) {
-                    fields.add(new Field(part, between.toByteArray()));
-                    between.reset();
+                    fields.add(new Field(part, between.toString().getBytes(UTF_8)));
+                    between.setLength(0);
                 }
                 part = next;
                 at += 2;
             }
-            if (part == null || between.size() > 0) {
+            if (part == null || !between.isEmpty()) {
                 throw wrong(text, "the format must end with a field");
             }
             fields.add(new Field(part, new byte[0]));
@@ -211,6 +208,7 @@ interface LineToMessageParser {
                     case BODY -> body = values.get(i);
                 }
             }
+            keys.removeIf(String::isEmpty);
             Message.Builder message = Message.builder(topic, body).keys(keys.toArray(String[]::new));
             return group.isEmpty() ? message : message.messageGroup(group);
         }
@@ -271,105 +269,6 @@ interface LineToMessageParser {
                 }
             }
             return -1;
-        }
-    }
-
-    /** The JSON Lines format that {@code argosy consume -o jsonl} prints. */
-    final class JsonLinesFormat implements LineToMessageParser {
-
-        private static final ObjectMapper JSON =
-                new ObjectMapper().enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
-
-        /** The maximum number of bytes that one byte of a message body can take up after JSON escaping. */
-        private static final int ESCAPED_BYTES_MAX = 6;
-
-        /**
-         * The bytes of a JSON line that are allowed for everything except the message body, such as keys and
-         * properties.
-         */
-        private static final int OTHER_BYTES_MAX = 1 << 20;
-
-        @Override
-        public int lineBytesMax() {
-            return ESCAPED_BYTES_MAX * InputLineReader.LINE_BYTES_MAX + OTHER_BYTES_MAX;
-        }
-
-        @Override
-        public BulkMessageSender.BodySource begin(InputLineReader lines, long skipLines) throws IOException {
-            lines.skip(skipLines);
-            return () -> {
-                Optional<Line> line = lines.next();
-                while (line.isPresent() && firstCharacter(line.get().bytes()) < 0) {
-                    lines.countEmptyLine();
-                    line = lines.next();
-                }
-                return line;
-            };
-        }
-
-        /** Returns the first character that is not a space or tab, or -1 if there is none. */
-        private static int firstCharacter(byte[] line) {
-            for (byte each : line) {
-                if (each != ' ' && each != '\t') {
-                    return each & 0xFF;
-                }
-            }
-            return -1;
-        }
-
-        @Override
-        public Message.Builder read(String topic, byte[] line) {
-            CommandFailure.usageIf(
-                    firstCharacter(line) == '[',
-                    "the line begins a JSON array, but each line must be one message; convert the file with:"
-                            + " jq -c '.[]' FILE");
-            JsonNode read;
-            try {
-                read = JSON.readTree(line);
-            } catch (JsonParseException e) {
-                throw CommandFailure.usage("the line is not valid JSON at column "
-                        + e.getLocation().getColumnNr());
-            } catch (IOException e) {
-                throw CommandFailure.usage("the line is not valid JSON");
-            }
-            JsonNode text = read.path("body");
-            JsonNode bytes = read.path("bodyBase64");
-            CommandFailure.usageIf(
-                    !text.isTextual() && !bytes.isTextual(),
-                    "the line has no body; use the format that 'argosy consume -o jsonl' prints");
-            Message.Builder message =
-                    Message.builder(topic, text.isTextual() ? text.asText().getBytes(UTF_8) : decoded(bytes));
-            List<String> keys = new ArrayList<>();
-            JsonNode said = read.path("keys");
-            for (JsonNode key : said.isArray() ? said : List.of(said)) {
-                value(key, "key").ifPresent(keys::add);
-            }
-            message.keys(keys.toArray(String[]::new));
-            for (Map.Entry<String, JsonNode> property : read.path("properties").properties()) {
-                // Drop the properties that record where a dead-letter message came from. Only brokers may set them, and
-                // the resent message counts as new.
-                if (!DeadLetterProperties.ORIGIN.contains(property.getKey())) {
-                    value(property.getValue(), "property " + property.getKey())
-                            .ifPresent(value -> message.property(property.getKey(), value));
-                }
-            }
-            value(read.path("tag"), "tag").ifPresent(message::tag);
-            value(read.path("messageGroup"), "messageGroup").ifPresent(message::messageGroup);
-            return message;
-        }
-
-        /** Returns a scalar value as text, or empty if the value is missing or null. */
-        private static Optional<String> value(JsonNode node, String what) {
-            CommandFailure.usageIf(node.isContainerNode(), "the line's " + what + " is not a string");
-            return node.isMissingNode() || node.isNull() ? Optional.empty() : Optional.of(node.asText());
-        }
-
-        private static byte[] decoded(JsonNode bytes) {
-            try {
-                return Base64.getDecoder().decode(bytes.asText());
-            } catch (IllegalArgumentException e) {
-                throw CommandFailure.usage("the field bodyBase64 is not valid Base64");
-            }
         }
     }
 }

@@ -213,6 +213,7 @@ public final class MessageCommand extends ParentCommand {
                         + " explain ID' for one message");
             }
             Result result = search.found();
+            common.warnIfLimitReached(result.messages().size(), "--limit", limit);
             if (result.messages().stream().anyMatch(DisplayMessage::isParked)
                     && common.output().isTable()) {
                 common.note("argosy: a parked transaction needs your decision: " + MessageTraceFormat.DECIDE);

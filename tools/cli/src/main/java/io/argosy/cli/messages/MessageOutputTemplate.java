@@ -52,6 +52,10 @@ final class MessageOutputTemplate {
         return new MessageOutputTemplate(format);
     }
 
+    boolean includesBody() {
+        return format.replace("%%", "").contains("%v");
+    }
+
     /**
      * Formats a message.
      *

@@ -11,6 +11,7 @@ final class MessagePrinter {
     private final OutputOptions options;
     private final ResultPrinter output;
     private final boolean oneLineEach;
+    private final BinaryBodyWarning binaryBodies = new BinaryBodyWarning();
     private boolean namesBrokerGroups;
     private String firstBrokerGroup = "";
 
@@ -36,6 +37,7 @@ final class MessagePrinter {
     }
 
     private String line(DisplayMessage message) {
+        binaryBodies.check(message, options);
         String body = oneLineEach ? message.bodyInLine() : message.body();
         if (firstBrokerGroup.isEmpty()) {
             firstBrokerGroup = message.brokerGroup();

@@ -92,7 +92,8 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
             description = "With --file: layout of each line (default: %%v). In the layout, %%k is the key, %%g is"
                     + " the message group, %%v is the body and \\t is a tab. For example, '%%k %%v' reads a key,"
                     + " a space and the body. Fields separated by commas, semicolons or tabs can be quoted as in"
-                    + " CSV. Use the value 'json' to read the output of 'argosy consume -o jsonl'")
+                    + " CSV. Use the value 'json' to read the output of 'argosy consume -o jsonl'; the messages of"
+                    + " one source queue then go to one queue, in order")
     private @Nullable String format;
 
     @Option(
@@ -260,6 +261,8 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
             if (lines.emptyLines() > 0) {
                 common.note("argosy: skipped " + TextFormatting.count(lines.emptyLines(), "empty line"));
             }
+            lines.warning().ifPresent(warning -> common.note("argosy: " + warning));
+            lineFormat.warning().ifPresent(warning -> common.note("argosy: " + warning));
             if (widerLines > 0) {
                 common.note(TextFormatting.format(
                         "argosy: %,d lines have more cells than --format has fields. The extra cells were sent as"

@@ -62,6 +62,8 @@ public final class TailCommand extends ClusterClientCommand implements Callable<
     /** Maps each broker group's name to the pagination token from which its next new messages are read. */
     private final Map<String, String> next = new HashMap<>();
 
+    private final BinaryBodyWarning binaryBodies = new BinaryBodyWarning();
+
     @Override
     public Integer call() throws InterruptedException {
         CommandFailure.usageIf(lines < 0 || lines > 1000, "--lines must be from 0 to 1000");
@@ -149,7 +151,10 @@ public final class TailCommand extends ClusterClientCommand implements Callable<
     }
 
     private void print(MessageOutputTemplate chosen, DisplayMessage message) {
-        Supplier<String> line = () -> chosen.text(message, !common.isPiped()) + System.lineSeparator();
+        if (chosen.includesBody() && common.output().isTable()) {
+            binaryBodies.check(message, common);
+        }
+        Supplier<String> line = () -> chosen.text(message, common.isTerminal()) + System.lineSeparator();
         common.output().item("Message", message, DisplayMessage.FIELDS, line);
     }
 }

@@ -51,7 +51,9 @@ public final class TxnCommand extends ParentCommand {
 
         @Override
         protected void run(AdminClient admin, BrokerGroupFanOut each) {
-            common.output().list(new ListTransactions(parked, count).run(admin, each));
+            var rows = new ListTransactions(parked, count).run(admin, each);
+            common.output().list(rows);
+            common.warnIfLimitReached(rows.items().size(), "--count", count);
         }
     }
 

@@ -97,6 +97,13 @@ public class OutputOptions {
         command.commandLine().getErr().flush();
     }
 
+    /** Warns if a list has as many items as the given option allows, so that it is not mistaken for complete. */
+    public final void warnIfLimitReached(int items, String option, int limit) {
+        if (items >= limit) {
+            note("argosy: the output is limited to " + limit + ", so there may be more. Use a higher " + option);
+        }
+    }
+
     /** Prints the result of a change, and then its notes. */
     public final void show(ChangeResult result) {
         show(result, () -> result.text(TerminalTable.width()));

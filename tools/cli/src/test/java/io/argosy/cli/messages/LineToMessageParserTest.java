@@ -7,8 +7,12 @@ import static org.assertj.core.api.Assertions.entry;
 
 import io.argosy.admin.CommandFailure;
 import io.argosy.client.Message;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Lines of files with more than bodies in them. */
 final class LineToMessageParserTest {
@@ -54,6 +58,49 @@ final class LineToMessageParserTest {
         assertThat(message.properties()).containsOnly(entry("DLQ_ORIGIN_REGION", "eu"), entry("TIMER_ID", "5"));
         assertThatThrownBy(() -> read("json", "{\"body\":\"a\",\"properties\":{\"to\":[1]}}"))
                 .hasMessage("the line's property to is not a string");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"::", "±", "🔑"})
+    void aDelimiterCanHaveSeveralBytes(String delimiter) {
+        Message message = read("%k" + delimiter + "%v", "k" + delimiter + "why?? so");
+
+        assertThat(message.keys()).containsExactly("k");
+        assertThat(body(message)).isEqualTo("why?? so");
+    }
+
+    @Test
+    void anEmptyKeyFieldMeansNoKey() {
+        assertThat(read("%k,%v", ",a").keys()).isEmpty();
+    }
+
+    @Test
+    void jsonNumbersKeepTheirDigits() {
+        assertThat(read("json", "{\"body\":\"a\",\"keys\":[1.10,12345678.9,0.12345678901234567890]}")
+                        .keys())
+                .containsExactly("1.10", "12345678.9", "0.12345678901234567890");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            {"body":"a","properties":["h","v"]}         | properties is not a JSON object
+            {"body":"a","properties":{"h":"1","h":"2"}} | occurs twice
+            {"body":"a","bodyBase64":"Yg=="}            | both body and bodyBase64
+            {"body":"a\\ud83d"}                         | body is not valid Unicode
+            {"body":"a","waits":true}                   | transaction was not committed
+            {"body":"a","due":"soon"}                   | due is not a time
+            """)
+    void aJsonLineThatCannotBeImportedUnchangedIsRejected(String line, String reason) {
+        assertThatThrownBy(() -> read("json", line))
+                .isInstanceOf(CommandFailure.class)
+                .hasMessageContaining(reason);
+    }
+
+    @Test
+    void anExportedDelayedMessageKeepsItsDeliveryTime() {
+        assertThat(read("json", "{\"body\":\"a\",\"waits\":true,\"due\":\"2027-01-31T12:00:00Z\"}")
+                        .deliverAt())
+                .hasValue(Instant.parse("2027-01-31T12:00:00Z"));
     }
 
     @Test

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.google.protobuf.ByteString;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
@@ -17,8 +18,18 @@ import io.argosy.client.Producer;
 import io.argosy.client.PushConsumer;
 import io.argosy.embedded.DevCluster;
 import io.argosy.embedded.DevPorts;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Encoding;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.wire.testing.Background;
 import io.argosy.wire.testing.LongRun;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -33,6 +44,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -138,6 +150,169 @@ final class MessageCommandsTest {
                 .extracting(message -> message.get("keys").get(0).asText() + " "
                         + message.get("body").asText())
                 .containsExactlyInAnyOrder("o-1 two words", "o-2 x, y");
+    }
+
+    @Test
+    void roundTripKeepsValuesThatLookLikeArgumentFiles() throws IOException {
+        String file = "@" + Files.writeString(folder.resolve("arguments"), "--until-end");
+
+        succeed("produce", "mentions", "-m", "@@all ${user.name}", "--key", "@@k");
+        succeed("produce", "mentions", "-m", file);
+
+        assertThat(messages(succeed("consume", "mentions", file, "-o", "jsonl")))
+                .extracting(message ->
+                        message.at("/keys/0").asText() + message.get("body").asText())
+                .containsExactlyInAnyOrder("@@k@@all ${user.name}", file);
+    }
+
+    @Test
+    void roundTripKeepsTheOrderOfAQueue() throws IOException {
+        List<String> bodies =
+                lines(40).stream().map(line -> line + " ".repeat(30_000)).toList();
+        succeed("topic", "create", "ledger-copy", "--queues", "4");
+        succeed("produce", "ledger", "--partition-key", "account-7", "-f", file(String.join("\n", bodies)));
+
+        succeed(
+                "produce",
+                "ledger-copy",
+                "--format",
+                "json",
+                "-f",
+                file(export("ledger").out()));
+
+        List<JsonNode> copies = messages(export("ledger-copy"));
+        assertThat(copies.stream().map(copy -> copy.get("queueId")).distinct()).hasSize(1);
+        assertThat(copies).extracting(copy -> copy.get("body").asText().strip()).isEqualTo(lines(40));
+    }
+
+    @Test
+    void roundTripOfDeadLettersKeepsTheirContent() throws IOException {
+        deadLetters("returns", 1);
+
+        Run shown = succeed("dlq", "show", "returns", "-o", "jsonl");
+        Run sent = succeed("produce", "returns-copy", "--format", "json", "-f", file(shown.out()));
+
+        assertThat(shown.err() + sent.err()).isEqualToIgnoringNewLines("argosy: created topic returns-copy");
+        assertThat(export("returns-copy").out())
+                .contains("\"keys\":[\"k\"]", "\"tag\":\"t\"", "\"p\":\"a=b\"", "\"body\":\"x\"");
+    }
+
+    @Test
+    void roundTripWarnsIfALimitCutsTheExport() {
+        deadLetters("claims", 2);
+
+        assertThat(succeed("dlq", "show", "claims", "-n", "1", "-o", "jsonl").err())
+                .contains("higher --count");
+        assertThat(succeed("message", "list", "claims", "-n", "1", "-o", "jsonl")
+                        .err())
+                .contains("higher --limit");
+    }
+
+    private void deadLetters(String topicAndGroup, int count) {
+        succeed("produce", topicAndGroup, "-m", "first", "--queue=0");
+        succeed("consume", topicAndGroup, "-g", topicAndGroup, "-n", "1");
+        succeed("produce", topicAndGroup, "--count=" + count, "--size=1", "--queue=0", "-kk", "-tt", "-p", "p=a=b");
+        for (int offset = 1; offset <= count; offset++) {
+            succeed("dlq", "move", topicAndGroup, topicAndGroup, "0", Integer.toString(offset));
+        }
+    }
+
+    @Test
+    void roundTripOfABinaryBodyNeedsJsonAndTextOutputWarns() throws IOException {
+        String body = "\"bodyBase64\":\"/woNAA==\"";
+        succeed("produce", "binary", "--format", "json", "-f", file("{" + body + "}\n{" + body + "}"));
+
+        Run json = export("binary");
+
+        assertThat(json.out()).contains(body);
+        assertThat(json.err()).isEmpty();
+        assertThat(succeed("consume", "binary", "--until-end").err()).containsOnlyOnce("-o jsonl");
+        assertThat(succeed("tail", "binary", "--no-follow").err()).containsOnlyOnce("-o jsonl");
+        assertThat(succeed("tail", "binary", "--no-follow", "--format", "%k %%v")
+                        .err())
+                .isEmpty();
+    }
+
+    @Test
+    void roundTripThroughTailEscapesOnlyOnATerminal() {
+        succeed("produce", "bells", "-m", "a\u0007b");
+
+        for (Destination destination : Destination.values()) {
+            ByteArrayOutputStream out = new ByteArrayOutputStream();
+            run(new StandardOutput(out, destination), "tail", "bells", "--no-follow", "--format", "%v");
+
+            assertThat(out.toString(UTF_8).strip())
+                    .isEqualTo(destination == Destination.TERMINAL ? "a\\u0007b" : "a\u0007b");
+        }
+    }
+
+    @Test
+    void roundTripWarnsIfACarriageReturnSplitsALine() throws IOException {
+        assertThat(succeed("produce", "segments", "-f", file("a\r\nb\rc\n")).err())
+                .contains("line 2 ends with a carriage return");
+        assertThat(succeed("produce", "segments", "-f", file("a\rb\r")).err()).doesNotContain("carriage");
+    }
+
+    @Test
+    void roundTripWarnsAboutJsonFieldsThatAreNotImported() throws IOException {
+        String line = "{\"body\":\"a\",\"key\":\"k\",\"headers\":{\"h\":\"v\"}}";
+
+        assertThat(succeed("produce", "foreign", "--format", "json", "-f", file(line))
+                        .err())
+                .contains("not imported: headers, key.");
+    }
+
+    @Test
+    void roundTripDecompressesTheBodyOfAGrpcProducer() throws IOException {
+        ByteString.Output body = ByteString.newOutput();
+        try (OutputStream out = new GZIPOutputStream(body)) {
+            out.write("an order".getBytes(UTF_8));
+        }
+        SendMessageRequest.Builder request = SendMessageRequest.newBuilder();
+        request.addMessagesBuilder()
+                .setTopic(Resource.newBuilder().setName("zipped"))
+                .setBody(body.toByteString())
+                .getSystemPropertiesBuilder()
+                .setMessageId("01" + "A".repeat(32))
+                .setMessageType(MessageType.NORMAL)
+                .setBodyEncoding(Encoding.GZIP);
+        succeed("topic", "create", "zipped");
+        Metadata headers = new Metadata();
+        headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), "producer");
+        ManagedChannel channel = ManagedChannelBuilder.forAddress(
+                        "127.0.0.1", cluster.ports().replicas().get(0))
+                .usePlaintext()
+                .intercept(MetadataUtils.newAttachHeadersInterceptor(headers))
+                .build();
+        try {
+            var response = MessagingServiceGrpc.newBlockingStub(channel).sendMessage(request.build());
+            assertThat(response.getStatus().getCode()).isEqualTo(Code.OK);
+        } finally {
+            channel.shutdownNow();
+        }
+
+        assertThat(export("zipped").out()).contains("an order");
+        assertThat(succeed("consume", "zipped", "-g", "unzip", "-n", "1").out()).contains("an order");
+        assertThat(succeed("message", "list", "zipped", "-o", "jsonl").out()).contains("an order");
+    }
+
+    private Run export(String topic) {
+        return succeed("consume", topic, "--until-end", "-o", "jsonl");
+    }
+
+    private Run succeed(String... args) {
+        Run run = run(args);
+        assertThat(run.code()).as(run.err()).isZero();
+        return run;
+    }
+
+    private static List<JsonNode> messages(Run export) {
+        return export.out().lines().map(MessageCommandsTest::json).toList();
+    }
+
+    private static String file(String content) throws IOException {
+        return Files.writeString(Files.createTempFile(folder, "input", null), content)
+                .toString();
     }
 
     @Test

@@ -1,0 +1,207 @@
+package io.argosy.cli.messages;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonParseException;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.ControlCharEscaper;
+import io.argosy.admin.format.TimeArgumentParser;
+import io.argosy.cli.messages.InputLineReader.Line;
+import io.argosy.client.Message;
+import io.argosy.wire.name.DeadLetterProperties;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+
+/** The JSON Lines format that {@code argosy consume -o jsonl} prints. */
+final class JsonLinesFormat implements LineToMessageParser {
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    /** The fields that the CLI exports. Those that {@link #read} ignores describe only the original message. */
+    private static final Pattern EXPORTED_FIELD = Pattern.compile(
+            "body|bodyBase64|keys|tag|properties|messageGroup|brokerGroup|queueId|due|waits|kind|version|messageId|topic"
+                    + "|queueOffset|parked|storedAt|bornAt|bornHost|deliveryAttempt|traceParent|outcomes");
+
+    private static final int UNKNOWN_FIELDS_MAX = 20;
+
+    /** The maximum number of bytes that one byte of a message body can take up after JSON escaping. */
+    private static final int ESCAPED_BYTES_MAX = 6;
+
+    /**
+     * The bytes of a JSON line that are allowed for everything except the message body, such as keys and
+     * properties.
+     */
+    private static final int OTHER_BYTES_MAX = 1 << 20;
+
+    private final SortedSet<String> unknownFields = new TreeSet<>();
+
+    @Override
+    public int lineBytesMax() {
+        return ESCAPED_BYTES_MAX * InputLineReader.LINE_BYTES_MAX + OTHER_BYTES_MAX;
+    }
+
+    @Override
+    public BulkMessageSender.BodySource begin(InputLineReader lines, long skipLines) throws IOException {
+        lines.skip(skipLines);
+        return () -> {
+            Optional<Line> line = lines.next();
+            while (line.isPresent() && firstCharacter(line.get().bytes()) < 0) {
+                lines.countEmptyLine();
+                line = lines.next();
+            }
+            return line;
+        };
+    }
+
+    /** Returns the first character that is not a space or tab, or -1 if there is none. */
+    private static int firstCharacter(byte[] line) {
+        for (byte each : line) {
+            if (each != ' ' && each != '\t') {
+                return each & 0xFF;
+            }
+        }
+        return -1;
+    }
+
+    @Override
+    public Message.Builder read(String topic, byte[] line) {
+        JsonNode read = parse(line);
+        Message.Builder message = Message.builder(topic, body(read));
+        List<String> keys = new ArrayList<>();
+        JsonNode said = read.path("keys");
+        for (JsonNode key : said.isArray() ? said : List.of(said)) {
+            value(key, "key").ifPresent(keys::add);
+        }
+        message.keys(keys.toArray(String[]::new));
+        CommandFailure.usageIf(
+                read.hasNonNull("properties") && !read.path("properties").isObject(),
+                "the field properties is not a JSON object");
+        for (Map.Entry<String, JsonNode> property : read.path("properties").properties()) {
+            // Drop the properties that record where a dead-letter message came from. Only brokers may set them, and
+            // the resent message counts as new.
+            if (!DeadLetterProperties.ORIGIN.contains(property.getKey())) {
+                value(property.getValue(), "property " + property.getKey())
+                        .ifPresent(value -> message.property(property.getKey(), value));
+            }
+        }
+        value(read.path("tag"), "tag").ifPresent(message::tag);
+        value(read.path("messageGroup"), "messageGroup").ifPresent(message::messageGroup);
+        // Keep the messages of one source queue in one queue, so that they stay in order.
+        value(read.path("queueId"), "queueId")
+                .ifPresent(queue ->
+                        message.partitionKey(queue + read.path("brokerGroup").asText()));
+        Optional<Instant> due = value(read.path("due"), "due").map(JsonLinesFormat::deliveryTime);
+        due.ifPresent(message::deliverAt);
+        CommandFailure.usageIf(
+                due.isEmpty() && read.path("waits").asBoolean(),
+                "the message's transaction was not committed when it was exported; to send the message anyway,"
+                        + " remove the field waits");
+        read.fieldNames().forEachRemaining(name -> {
+            if (unknownFields.size() < UNKNOWN_FIELDS_MAX
+                    && !EXPORTED_FIELD.matcher(name).matches()) {
+                unknownFields.add(name);
+            }
+        });
+        return message;
+    }
+
+    @Override
+    public Optional<String> warning() {
+        return unknownFields.isEmpty()
+                ? Optional.empty()
+                : Optional.of("these JSON fields were not imported: "
+                        + ControlCharEscaper.shown(String.join(", ", unknownFields))
+                        + ". The fields of a message are body or bodyBase64, keys, tag, properties and messageGroup."
+                        + " To send each whole line as the body, omit --format");
+    }
+
+    private static JsonNode parse(byte[] line) {
+        CommandFailure.usageIf(
+                firstCharacter(line) == '[',
+                "the line begins a JSON array, but each line must be one message; convert the file with:"
+                        + " jq -c '.[]' FILE");
+        try (JsonParser parser = JSON.createParser(line)) {
+            JsonNode read = parser.nextToken() == null ? JSON.missingNode() : tree(parser);
+            if (parser.nextToken() != null) {
+                throw new JsonParseException(parser, "text after the message");
+            }
+            return read;
+        } catch (JsonParseException e) {
+            throw CommandFailure.usage(
+                    "the line is not valid JSON at column " + e.getLocation().getColumnNr());
+        } catch (IOException e) {
+            throw CommandFailure.usage("the line is not valid JSON");
+        }
+    }
+
+    /** Reads the current value. Numbers stay text, because Jackson's own tree would turn 1.10 into 1.1. */
+    private static JsonNode tree(JsonParser parser) throws IOException {
+        if (parser.hasToken(JsonToken.START_OBJECT)) {
+            ObjectNode object = JSON.createObjectNode();
+            while (parser.nextValue() != JsonToken.END_OBJECT) {
+                String name = parser.currentName();
+                if (object.replace(name, tree(parser)) != null) {
+                    throw CommandFailure.usage(
+                            "the field " + ControlCharEscaper.shown(name) + " occurs twice; remove one of them");
+                }
+            }
+            return object;
+        }
+        if (parser.hasToken(JsonToken.START_ARRAY)) {
+            ArrayNode array = JSON.createArrayNode();
+            while (parser.nextToken() != JsonToken.END_ARRAY) {
+                array.add(tree(parser));
+            }
+            return array;
+        }
+        return parser.hasToken(JsonToken.VALUE_NULL) ? JSON.nullNode() : TextNode.valueOf(parser.getText());
+    }
+
+    private static byte[] body(JsonNode read) {
+        Optional<String> text = value(read.path("body"), "body");
+        Optional<String> base64 = value(read.path("bodyBase64"), "bodyBase64");
+        CommandFailure.usageIf(
+                text.isPresent() && base64.isPresent(), "the line has both body and bodyBase64; remove one of them");
+        return text.map(body -> body.getBytes(UTF_8))
+                .or(() -> base64.map(JsonLinesFormat::decoded))
+                .orElseThrow(() -> CommandFailure.usage(
+                        "the line has no body; use the format that 'argosy consume -o jsonl' prints"));
+    }
+
+    /** Returns a scalar value as text, or empty if the value is missing or null. */
+    private static Optional<String> value(JsonNode node, String what) {
+        CommandFailure.usageIf(node.isContainerNode(), "the line's " + what + " is not a string");
+        if (node.asText().codePoints().anyMatch(each -> Character.getType(each) == Character.SURROGATE)) {
+            throw CommandFailure.usage("the line's " + what + " is not valid Unicode: it has an unpaired surrogate");
+        }
+        return Optional.ofNullable(node.textValue());
+    }
+
+    private static Instant deliveryTime(String text) {
+        return TimeArgumentParser.exact(text)
+                .orElseThrow(() -> CommandFailure.usage("the field due is not a time, such as 2026-01-31T12:00:00Z"));
+    }
+
+    private static byte[] decoded(String base64) {
+        try {
+            return Base64.getDecoder().decode(base64);
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage("the field bodyBase64 is not valid Base64");
+        }
+    }
+}
