@@ -6,6 +6,7 @@ import io.argosy.admin.format.OutputFields;
 import io.argosy.cli.basics.ParentCommand;
 import io.argosy.cli.connection.CliEnvironment;
 import io.argosy.cli.connection.ClusterClientCommand;
+import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.cli.connection.ConnectionProfile;
 import io.argosy.cli.connection.ProfileStore;
 import io.argosy.cli.connection.RootCommandOptions;
@@ -34,6 +35,7 @@ import picocli.CommandLine.Parameters;
         },
         subcommands = {
             ProfileCommand.Create.class,
+            ProfileCommand.Alter.class,
             ProfileCommand.ListAll.class,
             ProfileCommand.Use.class,
             ProfileCommand.Show.class,
@@ -45,6 +47,32 @@ public final class ProfileCommand extends ParentCommand {
 
     private static CliEnvironment around(OutputOptions options) {
         return RootCommandOptions.environmentOf(options.command());
+    }
+
+    /** Saves the connection options that are in effect for the command. */
+    private static void save(ClusterConnectionOptions common, String name, Optional<Path> runsIn) {
+        common.validateTls();
+        Map<String, String> options = new HashMap<>(common.clusterOptions());
+        CommandFailure.usageIf(
+                options.containsKey("user") != options.containsKey("user-secret-file"),
+                "--user and --user-secret-file must be used together");
+        options.replaceAll(
+                (option, value) -> ConnectionProfile.FILES.contains(option) ? absolute(option, value) : value);
+        try {
+            around(common).requireProfiles().save(new ConnectionProfile(name, options, runsIn));
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /**
+     * Returns the absolute path of the file that an option names, and fails if there is no such file. The error
+     * omits the value, because the user may have passed a secret instead of a path.
+     */
+    private static String absolute(String option, String value) {
+        Path file = Path.of(value);
+        CommandFailure.usageIf(!Files.isRegularFile(file), "--" + option + " must name a file that exists");
+        return file.toAbsolutePath().toString();
     }
 
     /** The base class of profile commands that take no connection options. */
@@ -85,20 +113,8 @@ public final class ProfileCommand extends ParentCommand {
             Path file = profiles.file(name);
             CommandFailure.usageIf(
                     Files.exists(file),
-                    "profile '" + name + "' already exists: edit " + file + ", or first run 'argosy profile remove "
-                            + name + "'");
-            common.validateTls();
-            Map<String, String> options = new HashMap<>(common.clusterOptions());
-            CommandFailure.usageIf(
-                    options.containsKey("user") != options.containsKey("user-secret-file"),
-                    "--user and --user-secret-file must be used together");
-            options.replaceAll(
-                    (option, value) -> ConnectionProfile.FILES.contains(option) ? absolute(option, value) : value);
-            try {
-                profiles.save(new ConnectionProfile(name, options, Optional.empty()));
-            } catch (IllegalArgumentException e) {
-                throw CommandFailure.usage(String.valueOf(e.getMessage()));
-            }
+                    "profile '" + name + "' already exists: change it with 'argosy profile alter " + name + "'");
+            save(common, name, Optional.empty());
             common.show(
                     "ProfileCreated",
                     JsonDocuments.object().put("name", name).put("file", file.toString()),
@@ -106,15 +122,34 @@ public final class ProfileCommand extends ParentCommand {
                             + "saved in " + file + "; to select it: argosy profile use " + name
                             + System.lineSeparator());
         }
+    }
 
-        /**
-         * Returns the absolute path of the file that an option names, and fails if there is no such file. The error
-         * omits the value, because the user may have passed a secret instead of a path.
-         */
-        private static String absolute(String option, String value) {
-            Path file = Path.of(value);
-            CommandFailure.usageIf(!Files.isRegularFile(file), "--" + option + " must name a file that exists");
-            return file.toAbsolutePath().toString();
+    @Command(
+            name = "alter",
+            description = {
+                "Adds or changes connection, login and TLS options in a profile.",
+                "The other options are kept, except that --user and --tls-certificate replace the saved login, and"
+                        + " --tls-ca replaces --tls-insecure. The ARGOSY_* connection variables are ignored. To remove"
+                        + " an option, edit the profile's file."
+            },
+            footer = "argosy profile alter production --tls-ca authority.pem")
+    static final class Alter extends ClusterClientCommand implements Runnable {
+
+        @Parameters(paramLabel = "NAME", description = "Name of the profile")
+        private String name = "";
+
+        @Override
+        public void run() {
+            ProfileStore profiles = around(common).requireProfiles();
+            ConnectionProfile before = profiles.read(name);
+            // Combine the options as every command does that is run with --profile NAME.
+            common.command().findOption("--profile").setValue(name);
+            save(common, name, before.runsIn());
+            Map<String, String> after = profiles.read(name).options();
+            common.output().list("ProfileOption", Show.rows(after, common.defaults()::origin), Show.FIELDS);
+            ConnectionProfile.OPTIONS.stream()
+                    .filter(option -> before.options().containsKey(option) && !after.containsKey(option))
+                    .forEach(option -> common.note("argosy: removed --" + option + " from the profile"));
         }
     }
 

@@ -76,6 +76,24 @@ final class ProfilesTest {
     }
 
     @Test
+    void alterAddsAnOptionAndTakesNothingFromOtherProfilesOrTheEnvironment() throws IOException {
+        String secret = Files.writeString(home.resolve("secret"), "s").toString();
+        run("tls", "init", "--hosts=a", "--out=" + home);
+        String ca = home.resolve("authority.pem").toString();
+        save("prod", "endpoints: prod:1\nsecret-file: ~/secret\ntls-insecure: true\n");
+        choose("test", "endpoints: test:1\nuser: anna\nuser-secret-file: u\n");
+        environment.put("ARGOSY_SECRET_FILE", "/variable");
+
+        assertThat(run("profile", "create", "prod", "--tls-ca", ca).err()).contains("argosy profile alter prod");
+        assertThat(run("profile", "alter", "prod", "--tls-ca", ca).err()).contains("removed --tls-insecure");
+        assertThat(run("profile", "alter", "prod", "--user", "bob").err()).contains("must be used together");
+        assertThat(run("profile", "alter", "typo", "--tls").code()).isNotZero();
+
+        assertThat(options("--profile", "prod"))
+                .isEqualTo(Map.of("endpoints", "prod:1", "secret-file", secret, "tls-ca", ca));
+    }
+
+    @Test
     void anOptionCountsFirstThenTheEnvironmentThenTheProfile() throws IOException {
         choose("prod", "endpoints: prod:1\nsecret-file: /profile\n");
         assertThat(options()).containsEntry("secret-file", "/profile");
