@@ -93,12 +93,18 @@ public record CertificateAuthority(PrivateKey key, X509Certificate certificate) 
      */
     public IssuedCertificate forServer(String host, Instant now, Duration valid, SecureRandom random)
             throws GeneralSecurityException {
-        byte[][] names = Stream.of(host, "localhost", "127.0.0.1")
+        return forServer(List.of(host), now, valid, random);
+    }
+
+    /** Issues a certificate for a server that has several names or addresses. The first is the common name. */
+    public IssuedCertificate forServer(List<String> hosts, Instant now, Duration valid, SecureRandom random)
+            throws GeneralSecurityException {
+        byte[][] names = Stream.concat(hosts.stream(), Stream.of("localhost", "127.0.0.1"))
                 .distinct()
                 .map(CertificateAuthority::alternativeName)
                 .toArray(byte[][]::new);
         return issue(
-                host,
+                hosts.get(0),
                 List.of(SERVER, CLIENT), // The servers of a cluster are also each other's clients.
                 List.of(CertificateWriter.extension(
                         SelfSignedCertificate.ALTERNATIVE_NAMES, DerEncoder.sequence(names))),

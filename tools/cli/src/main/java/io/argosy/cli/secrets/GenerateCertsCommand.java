@@ -24,7 +24,11 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -139,7 +143,10 @@ public final class GenerateCertsCommand extends ParentCommand {
                         + " command again to renew certificates or add servers. Servers reload changed certificate"
                         + " files without a restart."
             },
-            footer = "argosy tls init --hosts broker1,broker2,broker3")
+            footer = {
+                "argosy tls init --hosts broker1,broker2,broker3",
+                "argosy tls init --hosts mq1+mq.example.com,mq2+mq.example.com"
+            })
     static final class Init extends OfflineCommand implements Runnable {
 
         @Mixin
@@ -150,41 +157,78 @@ public final class GenerateCertsCommand extends ParentCommand {
                 paramLabel = "HOST",
                 split = ",",
                 required = true,
-                description = "Host names or IP addresses that clients use to reach the servers")
+                description = "Host names or IP addresses that clients use to reach the servers, separated by commas."
+                        + " To put several names in one certificate, join them with +, such as mq1+10.0.0.1")
         private List<String> hosts = new ArrayList<>();
+
+        @Option(
+                names = "--config-dir",
+                paramLabel = "DIR",
+                defaultValue = "/etc/argosy",
+                description = "Absolute path at which the servers will have the files (default: ${DEFAULT-VALUE})")
+        private Path configDirectory = Path.of("");
 
         @Override
         public void run() {
             Duration valid = folder.valid();
-            for (String host : hosts) {
-                CommandFailure.usageIf(
-                        !host.matches("[A-Za-z0-9_*][A-Za-z0-9._-]*|[0-9a-fA-F:]+"),
-                        "--hosts: '" + host + "' is not a valid host name or IP address");
-            }
+            CommandFailure.usageIf(!configDirectory.isAbsolute(), "--config-dir must be an absolute path");
+            Map<String, List<String>> servers = servers();
             CertificateAuthority authority = folder.authority(true);
             List<ObjectNode> made = new ArrayList<>();
-            StringBuilder text = new StringBuilder();
-            for (String host : hosts) {
+            servers.forEach((host, names) -> {
                 try {
                     CertificateAuthority.IssuedCertificate issued =
-                            authority.forServer(host, Instant.now(), valid, CertificateDirectory.RANDOM);
+                            authority.forServer(names, Instant.now(), valid, CertificateDirectory.RANDOM);
                     folder.write("server-" + host, issued.key(), issued.certificate());
                 } catch (GeneralSecurityException e) {
                     throw CommandFailure.failed("cannot create a certificate: " + e.getMessage());
                 }
                 made.add(folder.json("server-" + host).put("host", host));
-                text.append(TextFormatting.format(
-                        "# for brokers and name servers on %s%nclient:%n  tls: preferred    # change to required once all"
-                                + " clients use TLS%n  tlsCertificate: %s%n  tlsKey: %s%n  tlsUsers: %s%n",
-                        host,
-                        folder.certificate("server-" + host).toAbsolutePath(),
-                        folder.key("server-" + host).toAbsolutePath(),
-                        folder.certificate(AUTHORITY).toAbsolutePath()));
+            });
+            common.output().list("Certificate", made, () -> instructions(servers.keySet()));
+        }
+
+        /** Returns the names of each server by its first name, which also names its files. */
+        private Map<String, List<String>> servers() {
+            Map<String, List<String>> servers = new LinkedHashMap<>();
+            for (String host : hosts) {
+                List<String> names = List.of(host.split("\\+", -1));
+                names.forEach(name -> CommandFailure.usageIf(
+                        !name.matches("[A-Za-z0-9_*][A-Za-z0-9._-]*|[0-9a-fA-F:]+"),
+                        "--hosts: '" + name + "' is not a valid host name or IP address"));
+                List<String> other = servers.put(names.get(0), names);
+                CommandFailure.usageIf(
+                        other != null && !other.equals(names),
+                        "--hosts: two servers begin with '" + names.get(0)
+                                + "', so their files would have the same name; put each server's own name first");
             }
-            text.append(TextFormatting.format(
-                    "# clients must trust %s. Keep %s in a safe place: it is the CA's private key%n",
-                    folder.certificate(AUTHORITY), folder.key(AUTHORITY)));
-            common.output().list("Certificate", made, text::toString);
+            return servers;
+        }
+
+        /** Returns settings that are the same on every host, and says in YAML comments where to copy the files. */
+        private String instructions(Set<String> servers) {
+            Path certificate = configDirectory.resolve("server.pem");
+            Path key = configDirectory.resolve("server.key");
+            Path authority = configDirectory.resolve(AUTHORITY + ".pem");
+            List<String> lines = new ArrayList<>();
+            lines.add("# Copy these files. Only the servers' user may read a key.");
+            for (String host : servers) {
+                lines.add("#   " + folder.certificate("server-" + host) + " to " + certificate + " on " + host);
+                lines.add("#   " + folder.key("server-" + host) + " to " + key + " on " + host);
+            }
+            Collections.addAll(
+                    lines,
+                    "#   " + folder.certificate(AUTHORITY) + " to " + authority + " on every host",
+                    "# Append these settings to the configuration of every broker and name server.",
+                    "client.tls: preferred    # change to required once all clients use TLS",
+                    "client.tlsCertificate: " + certificate,
+                    "client.tlsKey: " + key,
+                    "client.tlsUsers: " + authority,
+                    "# Clients must trust the CA. For the CLI: argosy profile alter NAME --tls-ca "
+                            + folder.certificate(AUTHORITY),
+                    "# Keep " + folder.key(AUTHORITY) + " in a safe place: it is the CA's private key.",
+                    "");
+            return String.join(System.lineSeparator(), lines);
         }
     }
 

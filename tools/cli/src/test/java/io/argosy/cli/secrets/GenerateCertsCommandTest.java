@@ -3,13 +3,17 @@ package io.argosy.cli.secrets;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.admin.CliExitCodes;
+import io.argosy.broker.BrokerConfigFile;
 import io.argosy.cli.Run;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
+import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,7 +40,8 @@ final class GenerateCertsCommandTest {
         String out = "--out=" + folder;
 
         assertThat(run(CliExitCodes.OK, "tls", "init", "--hosts=a,10.0.0.7", out))
-                .contains("tlsCertificate: " + folder.resolve("server-a.pem"));
+                .contains(folder.resolve("server-a.pem") + " to /etc/argosy/server.pem on a")
+                .containsOnlyOnce("tlsCertificate: /etc/argosy/server.pem");
         X509Certificate authority = certificate("authority");
         run(CliExitCodes.OK, "tls", "init", "--hosts=b", "--days=3", out);
         run(CliExitCodes.OK, "tls", "client", "shop", out);
@@ -51,6 +56,27 @@ final class GenerateCertsCommandTest {
     }
 
     @Test
+    void oneCertificateCanHaveSeveralNames() throws Exception {
+        run(CliExitCodes.OK, "tls", "init", "--hosts=a+mq.example.com+10.0.0.7,b", "--out=" + folder);
+
+        assertThat(certificate("server-a").getSubjectAlternativeNames())
+                .extracting(name -> name.get(1).toString())
+                .containsExactly("a", "mq.example.com", "10.0.0.7", "localhost", "127.0.0.1");
+    }
+
+    @Test
+    void outputCanBeAppendedToTheFileOfClusterInit() throws Exception {
+        run(CliExitCodes.OK, "cluster", "init", "--hosts=a,b,c", "--out=" + folder);
+        String settings = run(CliExitCodes.OK, "tls", "init", "--hosts=a,b,c", "--config-dir=/mq", "--out=" + folder);
+
+        Path file = Files.writeString(folder.resolve("broker-g1.yaml"), settings, StandardOpenOption.APPEND);
+
+        assertThat(BrokerConfigFile.read(Optional.of(file), Map.of("ARGOSY_SELF", "1"))
+                        .toString())
+                .contains("/mq/server.pem", "/mq/server.key", "/mq/authority.pem");
+    }
+
+    @Test
     void failureToGenerateIsExplained() {
         String out = "--out=" + folder;
 
@@ -61,6 +87,11 @@ final class GenerateCertsCommandTest {
                 .contains("not a valid host name or IP address");
         assertThat(run(CliExitCodes.USAGE, "tls", "init", "--hosts=a", "--days=0", out))
                 .contains("--days must be from 1 to");
+        assertThat(run(CliExitCodes.USAGE, "tls", "init", "--hosts=a+", out)).contains("'' is not a valid host");
+        assertThat(run(CliExitCodes.USAGE, "tls", "init", "--hosts=mq+a,mq+b", out))
+                .contains("own name first");
+        assertThat(run(CliExitCodes.USAGE, "tls", "init", "--hosts=a", "--config-dir=etc", out))
+                .contains("absolute");
         assertThat(folder).isEmptyDirectory();
     }
 }
