@@ -3,6 +3,7 @@ package io.argosy.cli.cluster;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.FileErrorText;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.broker.hosts.ReplicaIdFile;
@@ -45,11 +46,13 @@ import picocli.CommandLine.Option;
                     + " plan. To apply the plan, add --execute and --group. Never restart a failed replica with"
                     + " its old data, because the surviving replicas reject it.",
             "The command opens each data directory in the same way as a starting replica. The"
-                    + " directories stay locked until the command exits."
+                    + " directories stay locked until the command exits. Run the command as the broker's Unix"
+                    + " user, even without --execute."
         },
         footer = "argosy raft recover --data /var/lib/argosy/data --dead 2=broker2:10912 --dead 3=broker3:10912")
 final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
 
+    private static final String ROOT = "root";
     private static final int PROBE_MILLIS = 2000;
     private static final long STATE_MEMORY_BYTES = 32 << 20;
 
@@ -85,6 +88,7 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
 
     @Override
     public void run() {
+        folders.forEach(RecoverQuorumCommand::rejectRootUnlessOwner);
         try (QuorumLossRecovery loss = QuorumLossRecovery.open(
                 new FileSystemDisk(),
                 folders.stream().map(Path::toAbsolutePath).map(Path::normalize).toList(),
@@ -100,6 +104,28 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
             throw CommandFailure.usage(String.valueOf(e.getMessage()));
         } catch (IOException e) {
             throw CommandFailure.failed("reading or writing the data directories failed: " + e);
+        }
+    }
+
+    /**
+     * Keeps root from creating files that the broker's user cannot write, which even a dry run would do. Checks a file
+     * that the broker wrote, because root often owns the directory of a mounted volume. Other users are left to the file
+     * permissions, because containers can share a volume through their group.
+     */
+    private static void rejectRootUnlessOwner(Path folder) {
+        Path identity = folder.resolve("identity");
+        if (!ROOT.equals(System.getProperty("user.name")) || !Files.exists(identity)) {
+            return;
+        }
+        try {
+            String owner = Files.getOwner(identity).getName();
+            CommandFailure.rejectIf(
+                    !owner.equals(ROOT),
+                    "the data in " + folder + " belongs to user " + owner + ", who could not write the files that root"
+                            + " would create. Run the command as that user, for example with sudo -u. If the broker"
+                            + " runs as root, change the owner of the data to root. Nothing was changed");
+        } catch (IOException e) {
+            throw CommandFailure.failed("cannot read the owner of " + identity + ": " + FileErrorText.of(e));
         }
     }
 

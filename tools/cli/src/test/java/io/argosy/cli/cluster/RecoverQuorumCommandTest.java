@@ -2,7 +2,9 @@ package io.argosy.cli.cluster;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.argosy.admin.CliExitCodes;
 import io.argosy.broker.Broker;
 import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.ReplicaAddresses;
@@ -20,7 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the instructions that {@code argosy raft recover} prints after a recovery. */
+/** Tests the checks of {@code argosy raft recover}, and the instructions that it prints. */
 final class RecoverQuorumCommandTest {
 
     @TempDir
@@ -43,6 +45,18 @@ final class RecoverQuorumCommandTest {
 
         assertThat(recover(1)).contains("argosy raft add");
         assertThat(recover(2)).contains("join automatically").doesNotContain("raft add");
+    }
+
+    @Test
+    void rootDoesNotOpenTheDataOfAnotherUser() throws Exception {
+        assumeTrue("root".equals(System.getProperty("user.name")), "needs root to change the owner of a file");
+        Files.setAttribute(Files.createFile(folder.resolve("identity")), "unix:uid", 54321);
+
+        Run dryRun = Run.of("raft", "recover", "--data=" + folder);
+
+        assertThat(dryRun.code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(dryRun.err()).contains("belongs to user", "sudo -u");
+        assertThat(folder.toFile().list()).containsExactly("identity");
     }
 
     private void createStoppedBrokerGroup() throws Exception {
