@@ -33,4 +33,10 @@ class S3LocationTest {
                 .hasMessageStartingWith("Invalid backup URL")
                 .hasMessageNotContaining("secret");
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"s3://x", "s3://-acme/a", "s3://my bucket"})
+    void invalidBucketNameIsRejectedWithTheRule(String url) {
+        assertThatThrownBy(() -> ObjectStores.validate(url)).hasMessageContaining("the bucket name must have 2 to 255");
+    }
 }
