@@ -9,7 +9,8 @@ public final class ConfirmationOption {
 
     @Option(
             names = "--yes",
-            description = "Confirm the operation. Without this option, the command only describes its effect")
+            description = "Confirm a destructive change. Without this option, the command describes such a change and"
+                    + " stops. Changes that need no confirmation are made without it")
     private boolean given;
 
     /**

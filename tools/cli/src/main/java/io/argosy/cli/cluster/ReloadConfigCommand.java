@@ -19,8 +19,10 @@ import picocli.CommandLine.Mixin;
         name = "reload",
         description = {
             "Reloads the configuration file of a running replica.",
-            "A change to raft.maxBytes takes effect immediately. Changes to other keys need a restart,"
-                    + " and the command lists those keys. If the file is invalid, nothing changes."
+            "A change to raft.maxBytes takes effect immediately, unless the new limit needs smaller log segments."
+                    + " All other changes need a restart, and the command lists those keys. If the file is invalid,"
+                    + " nothing changes.",
+            "The command needs --yes only if a lower raft.maxBytes would delete messages."
         },
         footer = "argosy raft reload --replica 2")
 final class ReloadConfigCommand extends SingleReplicaCommand {

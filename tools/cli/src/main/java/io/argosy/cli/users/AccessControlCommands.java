@@ -40,9 +40,11 @@ public final class AccessControlCommands {
             name = "access",
             description = {
                 "Shows or changes the access control mode, which determines whether permissions are enforced.",
-                "Start with mode 'log'. In that mode nothing is rejected, and 'argosy acl missing' lists"
-                        + " the permissions that clients lack. Then switch to mode 'on'. The switch requires --yes"
-                        + " if you skipped mode 'log' or if clients still lack permissions."
+                "Start with mode 'log'. Brokers then allow the same requests as in mode 'off', and 'argosy acl missing'"
+                        + " lists the permissions that clients lack. The console requires a user instead of its token."
+                        + " In every mode, client.openTo can require clients to have a user.",
+                "Then switch to mode 'on', which needs a superuser. The switch requires --yes if you skipped mode 'log',"
+                        + " if clients still lack permissions, or if the list of missing permissions is incomplete."
             },
             footer = {"argosy cluster access log", "argosy cluster access on"})
     public static final class SetAccessMode extends ClusterClientCommand implements Runnable {

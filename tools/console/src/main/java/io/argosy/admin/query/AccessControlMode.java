@@ -6,10 +6,10 @@ import java.util.Locale;
 
 /** The access control mode, which determines whether permissions are enforced. The strictest mode comes last. */
 public enum AccessControlMode {
-    OFF(AccessMode.ACCESS_MODE_OFF, "every client may do everything"),
+    OFF(AccessMode.ACCESS_MODE_OFF, "every client that client.openTo admits may send and consume"),
     LOG(
             AccessMode.ACCESS_MODE_LOG,
-            "every client may do everything, and 'argosy acl missing' lists the requests that mode"
+            "every client that client.openTo admits may send and consume, and 'argosy acl missing' lists the requests that mode"
                     + " 'on' would reject"),
     ON(AccessMode.ACCESS_MODE_ON, "clients need an access key, and may do what was granted to their user");
 
