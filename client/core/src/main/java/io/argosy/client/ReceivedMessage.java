@@ -49,7 +49,7 @@ public abstract sealed class ReceivedMessage permits ProtobufMessage, CompactBat
     /** Returns a read-only view of the body, without copying it. */
     public abstract ByteBuffer bodyBuffer();
 
-    /** Returns the size of the body in bytes. */
+    /** Returns the size of the body in bytes. If a RocketMQ gRPC producer compressed it, returns the stored size. */
     public abstract int bodySizeBytes();
 
     /** Returns the tag, if the producer set one. */
