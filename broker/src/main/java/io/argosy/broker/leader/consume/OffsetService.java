@@ -37,10 +37,12 @@ record OffsetService(ConsumeService consuming) implements ConsumerOffsetApi {
         }
         reader.committed(offset);
         long before = consuming.parts().applied().pullOffset(queue).orElse(offset);
-        ProgressChange change = target.remoting()
-                ? movedTo(queue, consuming.remoting().commit(context, queue, offset))
-                : new ProgressChange.PullCommitted(offset);
-        consuming.onLeaderLoop(completion, () -> propose(queue, change, completion));
+        if (target.remoting()) {
+            ProgressChange change = remotingCommit(queue, consuming.remoting().commit(context, queue, offset));
+            consuming.onLeaderLoop(completion, () -> propose(queue, change, completion));
+        } else {
+            consuming.onLeaderLoop(completion, () -> propose(queue, pullCommit(queue, offset), completion));
+        }
         consuming.parts().liveness().recordReceived(context.client(), (int) Math.max(0, offset - before));
     }
 
@@ -60,16 +62,38 @@ record OffsetService(ConsumeService consuming) implements ConsumerOffsetApi {
      * Converts the offset commit of a consumer that uses RocketMQ's remoting protocol into a change of its consumer
      * group's progress. Other members of the group may acknowledge single messages, and their position in the queue is
      * stored separately. If so, the change moves that position to the committed offset too.
+     *
+     * <p>An operator's offset reset also sets that position, so a commit below it must be a reset itself. The exception
+     * is a commit of a consumer that has yet to apply the operator's reset.
      */
-    private ProgressChange movedTo(GroupQueueKey queue, long offset) {
-        Optional<QueueProgress> opened =
-                consuming.parts().applied().copyOf(queue).filter(QueueProgress::opened);
-        if (opened.isEmpty()) {
-            return new ProgressChange.PullCommitted(offset);
+    private ProgressChange remotingCommit(GroupQueueKey queue, long offset) {
+        QueueProgress progress = progressOf(queue);
+        long position = progress.opened() ? progress.resumeOffset().orElseThrow() : progress.base();
+        if (offset < position && !consuming.remoting().isResetPending(queue)) {
+            return new ProgressChange.OffsetReset(offset, progress.handlesFrom());
         }
-        return offset < opened.get().base()
-                ? new ProgressChange.OffsetReset(offset, opened.get().handlesFrom())
-                : new ProgressChange.Skipped(offset);
+        return progress.opened() ? new ProgressChange.Skipped(offset) : new ProgressChange.PullCommitted(offset);
+    }
+
+    /**
+     * Converts the offset commit of an Argosy pull consumer into a change of its consumer group's progress. A commit
+     * below an operator's offset reset is a reset itself, so that lag and retention count the messages as unread again.
+     * It leaves the position of consumers that acknowledge single messages unchanged if they are active or ahead.
+     */
+    private ProgressChange pullCommit(GroupQueueKey queue, long offset) {
+        if (!consuming.term().isLoaded(new GroupTopicKey(queue.group(), queue.topicId()))) {
+            QueueProgress progress = progressOf(queue);
+            boolean onlyCommits = !progress.opened()
+                    || (progress.leases().isEmpty() && progress.pullOffset().orElse(0) >= progress.base());
+            if (onlyCommits && offset < progress.base()) {
+                return new ProgressChange.OffsetReset(offset, progress.handlesFrom());
+            }
+        }
+        return new ProgressChange.PullCommitted(offset);
+    }
+
+    private QueueProgress progressOf(GroupQueueKey queue) {
+        return consuming.parts().applied().copyOf(queue).orElseGet(QueueProgress::new);
     }
 
     private void propose(GroupQueueKey queue, ProgressChange change, Completion<EmptyResult> completion) {

@@ -47,6 +47,9 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
      */
     static final Duration COMMIT_RETENTION = Duration.ofMinutes(10);
 
+    /** How long running consumers may need to apply an offset reset. A Java client commits its old offsets for 10 s. */
+    static final Duration RESET_DELAY = Duration.ofSeconds(15);
+
     private record Commit(QueueSharingMembers set, long offset, long atNanos) {}
 
     private static final class Group {
@@ -60,6 +63,9 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
         final Map<GroupQueueKey, List<Commit>> commits = new ConcurrentHashMap<>();
 
         final Map<GroupQueueKey, Long> pulled = new ConcurrentHashMap<>();
+
+        /** The time of the last offset reset of each queue while the consumer group had members. */
+        final Map<GroupQueueKey, Long> resetNanos = new ConcurrentHashMap<>();
 
         final MemberFilterCombiner peerFilters = new MemberFilterCombiner();
 
@@ -92,6 +98,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
             return;
         }
         group.pulled.clear();
+        group.resetNanos.clear();
         if (group.commits.isEmpty()) {
             groups.remove(name);
         } else {
@@ -164,7 +171,18 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
         group(queue.group()).ifPresent(group -> {
             group.commits.remove(queue);
             group.pulled.remove(queue);
+            if (!group.membership.members().isEmpty()) {
+                group.resetNanos.put(queue, timers.nanoTime());
+            }
         });
+    }
+
+    @Override
+    public boolean isResetPending(GroupQueueKey queue) {
+        return group(queue.group())
+                .map(group -> group.resetNanos.get(queue))
+                .filter(resetNanos -> timers.nanoTime() - resetNanos < RESET_DELAY.toNanos())
+                .isPresent();
     }
 
     /**

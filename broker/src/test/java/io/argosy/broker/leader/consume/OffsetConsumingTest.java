@@ -14,6 +14,7 @@ import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
 import io.argosy.broker.state.command.ConsumerGroupSettings.StartPosition;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
+import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.GetOffsetRequest;
 import io.argosy.proto.v2.GetOffsetResponse;
@@ -301,6 +302,78 @@ class OffsetConsumingTest {
         assertThat(leader.acked("g", handle)).isEqualTo(Code.OK);
 
         assertThat(lag()).isEqualTo(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "PULL, SEEK, true", "PULL, SKIP, true", "PULL, SEEK, false", "PULL, SKIP, false",
+        "REMOTING, SEEK, true", "REMOTING, SKIP, true", "REMOTING, SEEK, false", "REMOTING, SKIP, false"
+    })
+    void aLowerCommitAfterAResetAppliesToEveryKindOfConsumerAndToTheLag(
+            Protocol protocol, ResetMode move, boolean committedBefore) {
+        leader.publish(0, 6);
+        if (committedBefore) {
+            commit(protocol, 0, 1);
+        }
+        resetTo(move, 5);
+        pull(protocol, 5);
+
+        commit(protocol, 0, 3);
+
+        assertThat(committed(Protocol.PULL, 0)).hasValue(3);
+        assertThat(committed(Protocol.REMOTING, 0)).hasValue(3);
+        assertThat(lag()).isEqualTo(3);
+        assertThat(leader.call("push", ConsumingFixture.push("g")).ids()).containsExactly("M0-3", "M0-4", "M0-5");
+    }
+
+    @Test
+    void aRemotingCommitBetweenAResetAndTheCommitOfAPullConsumerApplies() {
+        leader.publish(0, 6);
+        resetTo(ResetMode.SEEK, 1);
+        commit(Protocol.PULL, 0, 5);
+
+        commit(Protocol.REMOTING, 0, 3);
+
+        assertThat(committed(Protocol.REMOTING, 0)).hasValue(3);
+    }
+
+    @Test
+    void aLowerCommitOfAPullConsumerDoesNotMoveRunningPushConsumers() {
+        leader.publish(0, 6);
+        resetTo(ResetMode.SEEK, 6);
+        leader.call("push", ConsumingFixture.push("g"));
+
+        commit(Protocol.PULL, 0, 3);
+
+        assertThat(committed(Protocol.PULL, 0)).hasValue(3);
+        assertThat(lag()).isZero();
+    }
+
+    @Test
+    void aRunningRemotingConsumerDoesNotUndoASkipThatItHasYetToApply() {
+        leader.publish(0, 6);
+        commit(Protocol.REMOTING, 0, 1);
+        leader.consuming.track(new RemotingPullCoordinator() {
+            @Override
+            public boolean isResetPending(GroupQueueKey queue) {
+                return true;
+            }
+        });
+        resetTo(ResetMode.SKIP, 5);
+
+        commit(Protocol.REMOTING, 0, 2);
+
+        assertThat(committed(Protocol.REMOTING, 0)).hasValue(5);
+    }
+
+    private void resetTo(ResetMode move, long offset) {
+        leader.consuming.seek(
+                "g",
+                ConsumingFixture.TOPIC_ID,
+                move,
+                Map.of(0, offset),
+                outcome -> assertThat(outcome.isDone()).isTrue());
+        leader.loop.settle();
     }
 
     private long lag() {

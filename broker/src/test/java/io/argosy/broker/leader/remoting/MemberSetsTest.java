@@ -288,6 +288,20 @@ final class MemberSetsTest {
     }
 
     @Test
+    void aResetIsPendingOnlyWhileRunningMembersMayNotHaveAppliedIt() {
+        groups.reset(QUEUE);
+        watch(member("a", "t:x").addKnown("a"));
+        assertThat(groups.isResetPending(QUEUE)).isFalse();
+
+        groups.reset(QUEUE);
+        timers.advance(RemotingGroupRegistry.RESET_DELAY.minus(MOMENT));
+        assertThat(groups.isResetPending(QUEUE)).isTrue();
+
+        timers.advance(MOMENT);
+        assertThat(groups.isResetPending(QUEUE)).isFalse();
+    }
+
+    @Test
     void aSetThatHasLeftHoldsBackTheOffsetForALimitedTime() {
         watch(member("a", "t:x").addKnown("a"));
         watch(member("b", "t:y"));
