@@ -3,6 +3,7 @@ package io.argosy.broker;
 import io.argosy.server.config.HostPort;
 import io.argosy.server.doctor.SystemCheckResult;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.util.ArrayList;
@@ -15,7 +16,7 @@ import java.util.regex.Pattern;
 /**
  * Checks that a replica listens on the addresses that it advertises. It resolves host names but opens no connection.
  */
-record AdvertisedListenerCheck(BrokerConfig config) {
+record AdvertisedListenerCheck(BrokerConfig config, Function<HostPort, InetSocketAddress> resolver) {
 
     /**
      * Matches loopback addresses by their text. Host names are not resolved for this check, because a name may resolve
@@ -45,6 +46,8 @@ record AdvertisedListenerCheck(BrokerConfig config) {
         boolean bindsAll = bound.filter(InetAddress::isAnyLocalAddress).isPresent();
         boolean bindsLoopback = bound.filter(InetAddress::isLoopbackAddress).isPresent();
         boolean toldHere = sentTo.filter(AdvertisedListenerCheck::isHere).isPresent();
+        boolean mappedToLoopback = !isLoopback(told)
+                && sentTo.filter(InetAddress::isLoopbackAddress).isPresent();
         boolean othersAreElsewhere = config.replicas().values().stream()
                 .map(ReplicaAddresses::peer)
                 .anyMatch(peer ->
@@ -55,6 +58,8 @@ record AdvertisedListenerCheck(BrokerConfig config) {
         String name = "set " + key + " to an address of this machine that " + who + " reach"
                 + (port.equals("client") ? ", or advertisedClientAddress" : "");
         String open = "set " + port + ".host: 0.0.0.0";
+        String mapping = "the name " + told.host() + " resolves to a loopback address on this machine";
+        String remap = "map " + told.host() + " to this machine's network address in /etc/hosts";
         return SystemCheckResult.fine(port + " address", told + ", listens on " + listen, "one that " + who + " reach")
                 .problemIf(
                         !bindsAll
@@ -78,6 +83,16 @@ record AdvertisedListenerCheck(BrokerConfig config) {
                         isLoopback(told) && !bindsLoopback && port.equals("client"),
                         "clients on other machines can connect, but are then sent to their own loopback address",
                         name)
+                .problemIf(
+                        mappedToLoopback && bindsLoopback && othersAreElsewhere,
+                        mapping + ", and this replica listens only there",
+                        open)
+                .adviceIf(
+                        mappedToLoopback && port.equals("client"),
+                        mapping
+                                + ", so the message IDs of remoting clients contain the local address of their connection,"
+                                + " which is unreachable behind port forwarding",
+                        remap)
                 .adviceIf(sentTo.isEmpty(), "the name " + told.host() + " cannot be resolved on this machine", name)
                 .adviceIf(
                         listen.port() != 0 && listen.port() != told.port(),
@@ -89,7 +104,7 @@ record AdvertisedListenerCheck(BrokerConfig config) {
                         name);
     }
 
-    private static SystemCheckResult other(String check, HostPort address) {
+    private SystemCheckResult other(String check, HostPort address) {
         return SystemCheckResult.fine(check, address.toString(), "a host name that can be resolved")
                 .problemIf(
                         lookUp(address).isEmpty(),
@@ -101,8 +116,8 @@ record AdvertisedListenerCheck(BrokerConfig config) {
         return LOOPBACK.matcher(address.host()).matches();
     }
 
-    private static Optional<InetAddress> lookUp(HostPort address) {
-        return Optional.ofNullable(address.resolve().getAddress());
+    private Optional<InetAddress> lookUp(HostPort address) {
+        return Optional.ofNullable(resolver.apply(address).getAddress());
     }
 
     private static boolean isHere(InetAddress address) {

@@ -2,6 +2,7 @@ package io.argosy.broker;
 
 import io.argosy.raft.RaftConfig.StorageConfig;
 import io.argosy.server.config.ConfigException;
+import io.argosy.server.config.HostPort;
 import io.argosy.server.doctor.DiskChecks;
 import io.argosy.server.doctor.LinuxSystemInfo;
 import io.argosy.server.doctor.SystemCheckResult;
@@ -66,7 +67,7 @@ public record BrokerDoctor(Path root, Map<String, String> environment) {
                 root.equals(ROOT)
                         ? disk.fsync(config.raft().timing().electionMin().dividedBy(2), System::nanoTime)
                         : SystemCheckResult.unknown(DiskChecks.FSYNC, "not measured with --root", "")));
-        findings.addAll(new AdvertisedListenerCheck(config).all());
+        findings.addAll(new AdvertisedListenerCheck(config, HostPort::resolve).all());
         findings.addAll(new CredentialFileChecks(config, environment, InstantSource.system()).all());
         return findings;
     }

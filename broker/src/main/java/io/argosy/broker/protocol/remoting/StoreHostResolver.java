@@ -38,7 +38,7 @@ final class StoreHostResolver {
 
     /**
      * Returns the advertised address of the replica that RocketMQ routes list as master, preferably IPv4. Returns empty
-     * while its host name is not resolved.
+     * while its host name is not resolved to an address that clients can use.
      */
     Optional<HostAddress> advertised() {
         List<RouteSource.BrokerGroup> own = routes.ownGroups();
@@ -63,8 +63,14 @@ final class StoreHostResolver {
         return address;
     }
 
-    /** Stores the result of a DNS lookup. After a failed lookup, the previous address is kept. */
-    private synchronized void resolved(String name, List<InetAddress> addresses) {
+    /**
+     * Stores the result of a DNS lookup. After a failed lookup, the previous address is kept. Loopback addresses count
+     * only for {@code localhost}: Debian and Ubuntu map a machine's own name to 127.0.1.1, which its clients do not.
+     */
+    private synchronized void resolved(String name, List<InetAddress> found) {
+        List<InetAddress> addresses = found.stream()
+                .filter(each -> !each.isLoopbackAddress() || name.equalsIgnoreCase("localhost"))
+                .toList();
         if (name.equals(host) && !addresses.isEmpty()) {
             address = addresses.stream()
                     .filter(Inet4Address.class::isInstance)

@@ -29,7 +29,8 @@ class OffsetMessageIdsTest {
                 public List<BrokerGroup> groups() {
                     List<Replica> replicas = List.of(
                             new Replica(1, "10.0.200.1", 8081, "b1:1", true, 0, true, false),
-                            new Replica(2, "b2", 8082, "b2:1", true, 0, true, false));
+                            new Replica(2, "b2", 8082, "b2:1", true, 0, true, false),
+                            new Replica(3, "localhost", 8083, "b3:1", true, 0, true, false));
                     return List.of(new BrokerGroup(
                             "g1", Optional.empty(), 1, Optional.of(leader), replicas, Optional.empty()));
                 }
@@ -70,6 +71,25 @@ class OffsetMessageIdsTest {
         storeHost.advertised();
         lookups.get(2).complete(List.of(address(3)));
         assertThat(storeHost.advertised()).hasValue(HostAddress.ofIpv4(0x0A000003_00000000L | 8082));
+    }
+
+    @Test
+    void onlyLocalhostResolvesToALoopbackAddress() throws UnknownHostException {
+        InetAddress loopback = InetAddress.getByAddress(new byte[] {127, 0, 1, 1});
+        leader = 2;
+        storeHost.advertised();
+        lookups.get(0).complete(List.of(loopback));
+        assertThat(storeHost.advertised()).isEmpty();
+
+        nowMillis += StoreHostResolver.REFRESH_MILLIS;
+        storeHost.advertised();
+        lookups.get(1).complete(List.of(loopback, address(2)));
+        assertThat(storeHost.advertised()).hasValue(HostAddress.of(address(2), 8082));
+
+        leader = 3;
+        storeHost.advertised();
+        lookups.get(2).complete(List.of(loopback));
+        assertThat(storeHost.advertised()).hasValue(HostAddress.of(loopback, 8083));
     }
 
     @Test
