@@ -2,6 +2,7 @@ package io.argosy.broker.leader.publish;
 
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.UnsupportedFeatures;
 import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.MessageAttributeRules;
@@ -155,6 +156,12 @@ final class MessageValidator {
     }
 
     private static Optional<BrokerError> type(ProtoMessageValidator message) {
+        if (message.hasPriority()) {
+            return error(ErrorCode.UNSUPPORTED, UnsupportedFeatures.PRIORITIES);
+        }
+        if (!message.liteTopic().orElse("").isEmpty()) {
+            return error(ErrorCode.UNSUPPORTED, UnsupportedFeatures.LITE_TOPICS);
+        }
         int declared = message.messageType();
         int derived = message.derivedType();
         if (declared == ProtoMessageValidator.TYPE_TRANSACTION && derived == ProtoMessageValidator.TYPE_NORMAL) {
@@ -164,12 +171,6 @@ final class MessageValidator {
             return error(
                     ErrorCode.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
                     "declared as " + name(declared) + ", but its fields make it " + name(derived));
-        }
-        if (derived != ProtoMessageValidator.TYPE_NORMAL
-                && derived != ProtoMessageValidator.TYPE_FIFO
-                && derived != ProtoMessageValidator.TYPE_DELAY
-                && derived != ProtoMessageValidator.TYPE_TRANSACTION) {
-            return error(ErrorCode.UNSUPPORTED, "messages of type " + name(derived) + " are not supported yet");
         }
         return Optional.empty();
     }

@@ -26,7 +26,6 @@ import io.argosy.server.remoting.RemotingRequest;
 import io.argosy.wire.name.ResourceNames;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -57,7 +56,7 @@ record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads, TopicR
         String name = request.text("topic");
         int queues = queueCount(request);
         TopicPermission permission = permission((int) request.numberOr("perm", 6));
-        TopicType type = type(request.textOr("attributes", ""));
+        TopicType type = AdminAttributeParser.topicType(request.textOr("attributes", ""));
         var create = CreateTopicRequest.newBuilder()
                 .setName(name)
                 .setQueueCount(queues)
@@ -84,21 +83,6 @@ record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads, TopicR
                     + " producers to a new topic; to stop all writes, use -p 4");
         }
         return (int) read;
-    }
-
-    /**
-     * Returns the topic type that RocketMQ's topic attributes specify. Every type other than FIFO maps to a normal
-     * topic, which accepts all kinds of messages except ordered ones.
-     *
-     * @param attributes a comma-separated list, such as {@code +message.type=FIFO}
-     */
-    private static TopicType type(String attributes) {
-        String named = '+' + AdminQueryHandler.TYPE + '=';
-        return Arrays.stream(attributes.split(",", -1))
-                .filter(attribute -> attribute.startsWith(named))
-                .map(type -> type.equals(named + "FIFO") ? TopicType.TOPIC_TYPE_FIFO : TopicType.TOPIC_TYPE_NORMAL)
-                .findFirst()
-                .orElse(TopicType.TOPIC_TYPE_UNSPECIFIED);
     }
 
     private static TopicPermission permission(int bits) {
@@ -131,6 +115,7 @@ record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads, TopicR
      */
     void group(RemotingRequest request) {
         RemotingJson settings = request.body();
+        AdminAttributeParser.checkGroup(settings.object("attributes").texts());
         int retries = (int) settings.number("retryMaxTimes");
         if (settings.text("retryQueueNums").isPresent() && settings.number("retryQueueNums") < 1) {
             throw illegal("retryQueueNums must be at least 1: to disable retries, set retryMaxTimes to 0 (-r 0)");

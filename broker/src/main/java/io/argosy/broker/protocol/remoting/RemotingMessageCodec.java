@@ -7,6 +7,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Timestamp;
 import com.google.protobuf.UnsafeByteOperations;
 import io.argosy.broker.api.DeliveredMessage;
+import io.argosy.broker.api.UnsupportedFeatures;
 import io.argosy.broker.log.RemotingMessageProperties;
 import io.argosy.proto.v1.ClassicPart;
 import io.argosy.proto.v1.ClassicProperty;
@@ -112,6 +113,8 @@ final class RemotingMessageCodec {
     static Message store(SentMessage sent, boolean ordered, long nowMillis) {
         Map<String, String> properties = sent.properties;
         check(RemotingAttributeRules.size(sent.topic, RemotingProperties.encodedBytes(properties)));
+        rejectProperty(sent, "_SYS_MSG_PRIORITY_", UnsupportedFeatures.PRIORITIES);
+        rejectProperty(sent, "__LITE_TOPIC", UnsupportedFeatures.LITE_TOPICS);
         SystemProperties.Builder system = SystemProperties.newBuilder()
                 .setMessageId(properties.getOrDefault(RemotingProperties.ID, sent.id))
                 .setBodyEncoding(Encoding.IDENTITY)
@@ -188,6 +191,13 @@ final class RemotingMessageCodec {
             RemotingMessageProperties.set(message, part);
         }
         return message.setSystemProperties(system).build();
+    }
+
+    /** Rejects a new message that has the property. A consumer must still be able to retry a stored message with it. */
+    private static void rejectProperty(SentMessage sent, String name, String why) {
+        if (sent.properties.containsKey(name) && !isRetry(sent.topic) && !ResourceNames.isDlqTopic(sent.topic)) {
+            throw RemotingResponseCode.illegal("the message has the property " + name + ", but " + why);
+        }
     }
 
     private static void check(Optional<MessageAttributeRules.Violation> rule) {

@@ -389,6 +389,17 @@ class MessagePublisherTest {
                         system(system -> system.setLiteTopic("l").setMessageType(MessageType.LITE))),
                 rule(
                         Code.UNSUPPORTED,
+                        "FIFO with a priority",
+                        system(system ->
+                                system.setPriority(0).setMessageGroup("g").setMessageType(MessageType.FIFO))),
+                rule(
+                        Code.UNSUPPORTED,
+                        "DELAY with a lite topic",
+                        system(system -> system.setLiteTopic("l")
+                                .setDeliveryTimestamp(system.getBornTimestamp())
+                                .setMessageType(MessageType.DELAY))),
+                rule(
+                        Code.UNSUPPORTED,
                         "PRIORITY",
                         system(system -> system.setPriority(1).setMessageType(MessageType.PRIORITY))));
     }

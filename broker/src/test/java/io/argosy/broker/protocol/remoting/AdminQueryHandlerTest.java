@@ -241,7 +241,7 @@ class AdminQueryHandlerTest {
 
     @Test
     void aTopicHasTheTypeThatTheToolNamed() throws Exception {
-        tool.ask(17, Map.of("topic", "t", "attributes", "+other=1,+message.type=FIFO"), "");
+        tool.ask(17, Map.of("topic", "t", "attributes", "+cleanup.policy=DELETE,+message.type=FIFO"), "");
 
         assertThat(json(tool.ask(351, Map.of("topic", "t"), ""))
                         .object("attributes")

@@ -8,6 +8,7 @@ import io.argosy.broker.log.RemotingMessageProperties;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.server.remoting.RemotingProperties;
+import io.argosy.server.remoting.RemotingResponseCode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
@@ -175,5 +176,19 @@ class RemotingMessageCodecTest {
                         .getSystemProperties()
                         .getMessageGroup())
                 .isEqualTo("order-7");
+    }
+
+    @Test
+    void propertiesOfUnsupportedFeaturesAreRejectedExceptInTheRetryOfAStoredMessage() {
+        for (String name : List.of("_SYS_MSG_PRIORITY_", "__LITE_TOPIC")) {
+            assertThatThrownBy(() -> store(name, "1", "DELAY", "2"))
+                    .hasMessageContaining(name)
+                    .hasFieldOrPropertyWithValue("code", RemotingResponseCode.ILLEGAL);
+
+            var retry = new RemotingMessageCodec.SentMessage(
+                    "%RETRY%g", 0, 0, NOW, "", 0, 1, Map.of(name, "1"), ByteString.copyFromUtf8("hello"), "id");
+            assertThat(RemotingMessageCodec.store(retry, false, NOW).getUserPropertiesMap())
+                    .containsKey(name);
+        }
     }
 }

@@ -1,0 +1,99 @@
+package io.argosy.broker.protocol.remoting;
+
+import io.argosy.broker.api.UnsupportedFeatures;
+import io.argosy.proto.v1.TopicType;
+import io.argosy.server.remoting.RemotingResponseCode;
+import io.argosy.server.remoting.RemotingResponseCode.RejectedException;
+import java.util.Map;
+
+/**
+ * Reads the attributes that RocketMQ's admin tools send for a topic or consumer group, and rejects those that would have
+ * no effect. {@code +name=value} sets an attribute, and {@code -name} restores its default. A tool that writes back a
+ * configuration that it has read omits the plus sign.
+ */
+final class AdminAttributeParser {
+
+    /** The attributes that cannot be changed, each with the value that describes Argosy's behavior. */
+    private static final Map<String, String> FIXED_OF_TOPICS = Map.of(
+            "cleanup.policy", "DELETE", "queue.type", "SimpleCQ", "reserve.time", "-1", "lite.topic.expiration", "-1");
+
+    private static final Map<String, String> FIXED_OF_GROUPS = Map.of("priority.factor", "0", "lite.bind.topic", "");
+
+    private AdminAttributeParser() {}
+
+    private record Attribute(String text, String name, String value) {
+
+        static Attribute parse(String text) {
+            String[] parts = text.split("=", 2);
+            return new Attribute(text, parts[0].replaceFirst("^[+-]", ""), parts.length == 2 ? parts[1] : "");
+        }
+
+        boolean isRemoval() {
+            return text.startsWith("-");
+        }
+
+        RejectedException rejection(String why) {
+            return RemotingResponseCode.illegal("cannot apply the attribute " + text + ": " + why);
+        }
+    }
+
+    /**
+     * Returns the topic type that the attributes specify, or the unspecified type.
+     *
+     * @param attributes a comma-separated list, such as {@code +message.type=FIFO}
+     * @throws RejectedException if any attribute is unsupported
+     */
+    static TopicType topicType(String attributes) {
+        TopicType type = TopicType.TOPIC_TYPE_UNSPECIFIED;
+        for (String text : attributes.split(",", -1)) {
+            Attribute attribute = Attribute.parse(text.strip());
+            if (attribute.name.equals(AdminQueryHandler.TYPE)) {
+                type = type(attribute);
+            } else if (!text.isBlank()) {
+                requireFixed(attribute, FIXED_OF_TOPICS);
+            }
+        }
+        return type;
+    }
+
+    /**
+     * Checks the attributes of a consumer group.
+     *
+     * @throws RejectedException if any attribute is unsupported
+     */
+    static void checkGroup(Map<String, String> attributes) {
+        attributes.forEach((key, value) -> requireFixed(Attribute.parse(key + '=' + value), FIXED_OF_GROUPS));
+    }
+
+    private static TopicType type(Attribute attribute) {
+        return switch (attribute.isRemoval() ? "NORMAL" : attribute.value) {
+            case "FIFO" -> TopicType.TOPIC_TYPE_FIFO;
+            // A normal topic also accepts delayed and transactional messages.
+            case "NORMAL", "DELAY", "TRANSACTION", "MIXED", "UNSPECIFIED" -> TopicType.TOPIC_TYPE_NORMAL;
+            case "PRIORITY" -> throw attribute.rejection(UnsupportedFeatures.PRIORITIES);
+            case "LITE" -> throw attribute.rejection(UnsupportedFeatures.LITE_TOPICS);
+            default -> throw attribute.rejection("the type is unknown; use NORMAL, FIFO, DELAY or TRANSACTION");
+        };
+    }
+
+    private static void requireFixed(Attribute attribute, Map<String, String> fixed) {
+        String value = fixed.get(attribute.name);
+        if (value == null || !(attribute.isRemoval() || value.equals(attribute.value))) {
+            throw attribute.rejection(reason(attribute.name));
+        }
+    }
+
+    private static String reason(String name) {
+        return switch (name) {
+            case "cleanup.policy" ->
+                "compacted topics are not supported; use DELETE, and keep the latest value of each key in a database";
+            case "queue.type" -> "all queues accept single messages and batches; omit the attribute";
+            case "reserve.time" -> "set the retention period with 'argosy topic alter --retention' instead";
+            case "priority.factor" -> UnsupportedFeatures.PRIORITIES;
+            default ->
+                name.startsWith("lite.")
+                        ? UnsupportedFeatures.LITE_TOPICS
+                        : "it is unknown; check its spelling, or omit it";
+        };
+    }
+}
