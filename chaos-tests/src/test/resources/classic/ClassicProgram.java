@@ -230,7 +230,7 @@ public final class ClassicProgram {
                         yield number -> {
                             int key = number % ORDER_KEYS;
                             String body = "key" + key + '-' + number;
-                            producer.send(message(topic, body), (queues, sent, chosen) -> queues.get(key), null);
+                            producer.send(message(topic, body), (queues, sent, chosen) -> queues.get(key % queues.size()), null);
                             return body;
                         };
                     }

@@ -83,13 +83,14 @@ final class BrokerListenerWiring {
     private final LeaderChangeCounter leaderChanges;
     private final ProduceFetchService bulk;
     /**
-     * These three components are created later in startup. Their futures are completed before the first request
+     * These components are created later in startup. Their futures are completed before the first request
      * arrives.
      */
     private final CompletableFuture<AdminListener> admin = new CompletableFuture<>();
 
     private final CompletableFuture<MessageSearchWiring> messages = new CompletableFuture<>();
     private final CompletableFuture<NameServerRegistrar> registrar = new CompletableFuture<>();
+    private final CompletableFuture<RaftServer> raftServer = new CompletableFuture<>();
 
     BrokerListenerWiring(ReplicaWiring replica, LeaderWiring leading, ComponentLifecycle lifecycle) {
         this.replica = replica;
@@ -125,7 +126,8 @@ final class BrokerListenerWiring {
         state.machine().onRoleChange(change -> metrics.countLeaderChanges(change, ground.self));
         leaderChanges = new LeaderChangeCounter(ground.nanoClock);
         state.machine().onRoleChange(leaderChanges::roleChanged);
-        directory = new ReplicaAddressBook(config, ground.raftConfig.peers(), replica.node::status);
+        directory = new ReplicaAddressBook(
+                config, ground.raftConfig.peers(), replica.node::status, this::isInRemotingRoutes);
         FetchService fetching = lifecycle.add(
                 "fetching",
                 new FetchService(
@@ -285,6 +287,7 @@ final class BrokerListenerWiring {
         BrokerContext ground = replica.ground;
         MessageSearchWiring stored = new MessageSearchWiring(replica, leading, lifecycle);
         messages.complete(stored);
+        raftServer.complete(raft);
         registrar.complete(registration.registrar);
         AdminDependencies parts = new AdminDependencies(
                 config.group(),
@@ -301,7 +304,10 @@ final class BrokerListenerWiring {
                 ground.secret,
                 registration.registrar::whenTopicsRegistered,
                 new AdminDependencies.ProcessControls(
-                        raft::drain,
+                        time -> {
+                            raft.drain(time);
+                            registration.registrar.sendFullState();
+                        },
                         request -> reloading.reload(request.getMayDelete()),
                         new ReplicaDiagnostics(replica, reloading.atStart())::collect,
                         replica.timers));
@@ -349,6 +355,7 @@ final class BrokerListenerWiring {
                 .addAllOlderSecrets(replica.rights.olderSecrets())
                 .addAllPassedProducers(plane.passedProducers()
                         .since(replica.state.topics().lifecycle().propagatedMillis()))
+                .setRemotingProducers(plane.remotingProducers())
                 .addAllGauges(replica.metrics.alertGauges())
                 .setBackup(leading.archiver().status())
                 .setLogMaxBytes(replica.folder.logLimit.maxBytes())
@@ -422,10 +429,27 @@ final class BrokerListenerWiring {
                             new HostPort(address.getAdminHost(), address.getAdminPort()).toString(),
                             connected,
                             replica.otherGroups.process(id.value()),
-                            remoting.map(known -> known.contains(id.value())).orElse(config.remotingClients()),
+                            remoting.map(known -> known.contains(id.value()))
+                                    .orElseGet(() -> isInRemotingRoutes(id, status)),
                             replica.otherGroups.createsByName(id.value()));
                 })
                 .toList();
+    }
+
+    /**
+     * Returns whether routes may direct remoting clients to this replica. A drained replica leaves the routes, but not
+     * while it leads, because only the leader executes some requests of admin tools.
+     */
+    private boolean isInRemotingRoutes() {
+        boolean drained = raftServer.isDone() && !raftServer.join().drained().isZero();
+        return config.remotingClients() && (!drained || replica.node.status().leading());
+    }
+
+    /** Decides the same for any replica, without a name server. A drained follower reports a slow disk to the leader. */
+    private boolean isInRemotingRoutes(ReplicaId id, RaftStatus status) {
+        return id.equals(status.self())
+                ? isInRemotingRoutes()
+                : status.peers().stream().noneMatch(peer -> peer.id().equals(id) && peer.diskSlow());
     }
 
     /**

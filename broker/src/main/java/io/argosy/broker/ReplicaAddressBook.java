@@ -10,6 +10,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -25,16 +26,23 @@ final class ReplicaAddressBook {
     private final BrokerConfig config;
     private final Map<ReplicaId, InetSocketAddress> peers;
     private final Supplier<RaftStatus> status;
+    private final BooleanSupplier inRemotingRoutes;
 
     /**
      * Creates the lookup.
      *
      * @param peers the configured peer addresses, with overrides applied
+     * @param inRemotingRoutes whether routes may direct remoting clients to this replica
      */
-    ReplicaAddressBook(BrokerConfig config, Map<ReplicaId, InetSocketAddress> peers, Supplier<RaftStatus> status) {
+    ReplicaAddressBook(
+            BrokerConfig config,
+            Map<ReplicaId, InetSocketAddress> peers,
+            Supplier<RaftStatus> status,
+            BooleanSupplier inRemotingRoutes) {
         this.config = config;
         this.peers = Map.copyOf(peers);
         this.status = status;
+        this.inRemotingRoutes = inRemotingRoutes;
     }
 
     Optional<InetSocketAddress> peer(ReplicaId id) {
@@ -97,7 +105,7 @@ final class ReplicaAddressBook {
                 .setClientPort(client.port())
                 .setAdminHost(admin.host())
                 .setAdminPort(admin.port())
-                .setClassicClients(id == config.replica() && config.remotingClients())
+                .setClassicClients(id == config.replica() && inRemotingRoutes.getAsBoolean())
                 .setCreatesByHash(id == config.replica())
                 .build();
     }

@@ -12,6 +12,7 @@ import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.DeadLetter;
 import io.argosy.proto.v1.DeleteTopicRequest;
+import io.argosy.proto.v1.DrainRequest;
 import io.argosy.proto.v1.ListDeadLettersRequest;
 import io.argosy.proto.v1.RedriveRequest;
 import io.argosy.proto.v1.RedriveResponse;
@@ -61,6 +62,7 @@ class RemotingMessagesTest {
     private static final int SEND_BACK = 36;
     private static final int END_TRANSACTION = 37;
     private static final int CHECK = 39;
+    private static final int GET_ROUTE = 105;
     private static final int NOT_FOUND = 22;
 
     @TempDir
@@ -519,5 +521,25 @@ class RemotingMessagesTest {
 
     private static Reply search(String topic, String id) throws IOException {
         return atLeader.request(SEARCH, Map.of("topic", topic, "key", id, "_UNIQUE_KEY_QUERY", "true"), "");
+    }
+
+    @Test
+    void withoutANameServerADrainedFollowerLeavesTheRoutesUntilTheDrainIsCancelled() throws Exception {
+        int follower = cluster.awaitLeader() % 3 + 1;
+        String port = ":" + cluster.config(follower).listen().client().port() + '"';
+        for (boolean undo : List.of(false, true)) {
+            cluster.admin(follower)
+                    .drain(DrainRequest.newBuilder().setUndo(undo).build());
+
+            await().untilAsserted(() -> {
+                for (FrameClient each : List.of(client, atLeader)) {
+                    assertThat(each.request(GET_ROUTE, Map.of("topic", "routed"), "")
+                                    .body()
+                                    .toStringUtf8())
+                            .contains("/2", "/3")
+                            .matches(route -> route.contains(port) == undo);
+                }
+            });
+        }
     }
 }

@@ -170,14 +170,14 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
 
     /**
      * Returns the IDs of this broker group's replicas that accept remoting clients, according to a name server. Returns
-     * empty until the name server's list includes the local replica.
+     * empty until the local replica is registered there.
      */
     public Optional<Set<Integer>> remotingReplicas() {
-        return own.map(group -> group.replicas().stream()
+        return own.filter(group -> group.replicas().stream().anyMatch(each -> each.id() == self && each.connected()))
+                .map(group -> group.replicas().stream()
                         .filter(Replica::remoting)
                         .map(Replica::id)
-                        .collect(Collectors.toSet()))
-                .filter(replicas -> replicas.contains(self));
+                        .collect(Collectors.toSet()));
     }
 
     /** Returns the topic's locations in other broker groups, sorted by group name. */

@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.remoting;
 
+import io.argosy.proto.v1.RemotingProducers;
 import io.argosy.proto.v2.RecoverOrphanedTransactionCommand;
 import io.argosy.server.remoting.RemotingAccessControl;
 import io.argosy.server.remoting.RemotingConnection;
@@ -9,17 +10,24 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** The remoting clients that have sent a heartbeat to this replica, by name and by producer group. Thread-safe. */
+/** The remoting clients that have sent a heartbeat or a message to this replica. Thread-safe. */
 final class RemotingClientRegistry {
+
+    /** The producer group that every Java client registers, even if the application only consumes. */
+    private static final String INNER_PRODUCER = "CLIENT_INNER_PRODUCER";
 
     final GroupSqlFilterRegistry filters = new GroupSqlFilterRegistry();
     final Map<RemotingClientIdentity, RemotingClientSessions> byName = new ConcurrentHashMap<>();
 
     /** The connected producers, by the full name of their producer group. */
     private final Map<String, Set<RemotingClientSessions>> producers = new ConcurrentHashMap<>();
+
+    /** The time of each client's last send. A producer may send long before its first heartbeat. */
+    private final Map<RemotingClientSessions, Long> lastSendNanos = new ConcurrentHashMap<>();
 
     private final Supplier<Map<String, Set<String>>> openTransactions;
     private final RemotingAccessControl keys;
@@ -51,9 +59,24 @@ final class RemotingClientRegistry {
         });
     }
 
+    void recordSend(RemotingClientSessions client) {
+        lastSendNanos.put(client, client.nanoClock.getAsLong());
+    }
+
+    RemotingProducers describeProducers(long nowNanos) {
+        RemotingProducers.Builder description = RemotingProducers.newBuilder()
+                .setConnected(producers.keySet().stream().anyMatch(group -> !group.endsWith(INNER_PRODUCER)));
+        lastSendNanos.values().stream()
+                .mapToLong(sentNanos -> TimeUnit.NANOSECONDS.toMillis(Math.max(0, nowNanos - sentNanos)))
+                .min()
+                .ifPresent(idleMillis -> description.setConnected(true).setIdleMillis(idleMillis));
+        return description.build();
+    }
+
     /** Removes a client whose connection has closed. */
     void remove(Optional<RemotingClientIdentity> name, RemotingClientSessions client) {
         name.ifPresent(known -> byName.remove(known, client));
+        lastSendNanos.remove(client);
         producers.keySet().forEach(group -> removeProducer(group, client));
     }
 

@@ -3,6 +3,7 @@ package io.argosy.broker.protocol.remoting;
 import static io.argosy.server.remoting.RequestCode.QUERY_ASSIGNMENT;
 
 import io.argosy.broker.leader.remoting.OffsetIdTopicNumbers;
+import io.argosy.proto.v1.RemotingProducers;
 import io.argosy.server.remoting.RemotingAccessControl;
 import io.argosy.server.remoting.RemotingClientState;
 import io.argosy.server.remoting.RemotingConnection;
@@ -82,7 +83,8 @@ public final class RemotingHandlerWiring {
         DedupSenderIdAllocator senders =
                 new DedupSenderIdAllocator(UUID.randomUUID().getMostSignificantBits());
         ConsumerSendBackHandler retries = new ConsumerSendBackHandler(ids, clock, senders::fresh);
-        RemotingSendHandler sending = new RemotingSendHandler(routes, ids, senders, retries, dependencies.gate, clock);
+        RemotingSendHandler sending =
+                new RemotingSendHandler(routes, clients, ids, senders, retries, dependencies.gate, clock);
         RequestReplyForwarder replies = new RequestReplyForwarder(clients, dependencies.gate, clock);
         PullAndOffsetHandler pulling =
                 new PullAndOffsetHandler(dependencies.self, routes, ids, dependencies.ends, clock);
@@ -159,5 +161,10 @@ public final class RemotingHandlerWiring {
     /** Returns the producers that can receive transaction status checks: the given gRPC producers and the remoting ones. */
     public TransactionCheckStreams producers(TransactionCheckStreams grpcProducers) {
         return new TransactionCheckTargets(grpcProducers, clients, namespaces);
+    }
+
+    /** Describes the remoting producers that are connected to this replica. */
+    public RemotingProducers describeProducers(long nowNanos) {
+        return clients.describeProducers(nowNanos);
     }
 }

@@ -39,6 +39,7 @@ final class RemotingSendHandler {
     private final RouteSource routes;
     private final InstantSource clock;
 
+    private final RemotingClientRegistry clients;
     private final OffsetMessageIds ids;
     private final DedupSenderIdAllocator senders;
     private final ConsumerSendBackHandler retries;
@@ -49,6 +50,7 @@ final class RemotingSendHandler {
 
     RemotingSendHandler(
             RouteSource routes,
+            RemotingClientRegistry clients,
             OffsetMessageIds ids,
             DedupSenderIdAllocator senders,
             ConsumerSendBackHandler retries,
@@ -57,6 +59,7 @@ final class RemotingSendHandler {
         this.gate = gate;
         this.replyAddresses = new ReplyAddressSigner(gate::replyKeys, gate::signsReplyAddresses);
         this.unpacker = new SendUnpacker(new DecompressionRateLimiter(() -> MILLISECONDS.toNanos(clock.millis())));
+        this.clients = clients;
         this.ids = ids;
         this.senders = senders;
         this.retries = retries;
@@ -76,6 +79,7 @@ final class RemotingSendHandler {
             RemotingApiCall.rejectLocally(request, rejection.get());
             return;
         }
+        clients.recordSend(RemotingClientSessions.of(request));
         boolean batch = RequestCode.SEND_BATCH.matches(request.frame)
                 || request.textOr("batch", "").equals("true");
         int systemFlag = (int) request.numberOr("sysFlag", 0);

@@ -9,6 +9,7 @@ import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.protocol.remoting.RemotingHandlerWiring;
 import io.argosy.proto.v1.CallsGrpc;
 import io.argosy.proto.v1.ClassicGrpc;
+import io.argosy.proto.v1.RemotingProducers;
 import io.argosy.proto.v2.Status;
 import io.argosy.raft.ReplicaId;
 import io.argosy.server.forwarding.BrokerGroupForwarder;
@@ -66,6 +67,7 @@ public final class BrokerClientServer implements AutoCloseable {
     private final ClientCallRouter router;
     private final BrokerGroupForwarder onward;
     private final DrainForwardedProducers passed;
+    private final Optional<RemotingHandlerWiring> classic;
     private final RelayService relayService;
     private final ClientLivenessReporter reports;
     private final TransactionCheckPoller askedProducers;
@@ -149,7 +151,7 @@ public final class BrokerClientServer implements AutoCloseable {
                 dependencies.namespaces(),
                 dependencies.rights(),
                 dependencies.clock());
-        Optional<RemotingHandlerWiring> classic = dependencies
+        classic = dependencies
                 .remoting()
                 .map(broker -> new RemotingHandlerWiring(
                         server,
@@ -222,6 +224,15 @@ public final class BrokerClientServer implements AutoCloseable {
 
     public DrainForwardedProducers passedProducers() {
         return passed;
+    }
+
+    /** Describes the connected remoting producers, unless a load balancer chooses their replica instead of the routes. */
+    public RemotingProducers remotingProducers() {
+        boolean balanced = dependencies.routes.ownGroups().stream().anyMatch(RouteSource.BrokerGroup::hasSharedAddress);
+        return classic.filter(remoting -> !balanced)
+                .map(remoting ->
+                        remoting.describeProducers(dependencies.timers().nanoTime()))
+                .orElse(RemotingProducers.getDefaultInstance());
     }
 
     private RelayConnection link(ReplicaId id) {

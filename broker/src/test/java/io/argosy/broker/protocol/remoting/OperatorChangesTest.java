@@ -1,16 +1,21 @@
 package io.argosy.broker.protocol.remoting;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.ClassicGrpc;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.ConfigureGroupResponse;
+import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.CreateTopicResponse;
+import io.argosy.proto.v1.RemotingProducers;
 import io.argosy.proto.v1.SeekGroupRequest;
 import io.argosy.proto.v1.SeekGroupResponse;
 import io.argosy.proto.v1.SoughtPlaces;
 import io.argosy.proto.v1.SoughtQueue;
+import io.argosy.proto.v1.TopicType;
 import io.argosy.proto.v1.WatchMembersRequest;
 import io.argosy.proto.v1.WatchMembersResponse;
 import io.argosy.proto.v2.Code;
@@ -45,6 +50,7 @@ class OperatorChangesTest {
 
     private final List<SeekGroupRequest> seeks = new CopyOnWriteArrayList<>();
     private final List<ConfigureGroupRequest> configured = new CopyOnWriteArrayList<>();
+    private final List<TopicType> createdTypes = new CopyOnWriteArrayList<>();
     private TestRemotingServer door;
     private TestRemotingServer.Client client;
 
@@ -81,6 +87,12 @@ class OperatorChangesTest {
                     SeekGroupResponse.newBuilder()
                             .addQueues(SoughtQueue.newBuilder().setFromOffset(3).setToOffset(3))
                             .build());
+        }
+
+        @Override
+        public void createTopic(CreateTopicRequest request, StreamObserver<CreateTopicResponse> call) {
+            createdTypes.add(request.getType());
+            answer(call, CreateTopicResponse.getDefaultInstance());
         }
 
         @Override
@@ -231,5 +243,85 @@ class OperatorChangesTest {
     void aGroupWithoutRetryQueuesIsRejected() throws IOException {
         assertThat(updateGroup("\"retryQueueNums\":0").remark()).contains("set retryMaxTimes to 0");
         assertThat(configured).isEmpty();
+    }
+
+    private RemotingFrame updateTopic(String attributes) throws IOException {
+        return client.ask(17, Map.of("topic", "t", "attributes", attributes), "");
+    }
+
+    @Test
+    void unsupportedTopicAttributesAreRejectedBeforeAnyChange() throws IOException {
+        Map<String, String> advice = Map.of(
+                "+message.type=PRIORITY", "a topic for each priority",
+                "+message.type=LITE", "tags",
+                "+message.type=FIFI", "NORMAL, FIFO",
+                "+message.type=fifo", "NORMAL, FIFO",
+                "+message.type", "NORMAL, FIFO",
+                "+mesage.type=FIFO", "spelling",
+                "+cleanup.policy=COMPACTION", "compact",
+                "+lite.topic.expiration=60", "tags",
+                "+reserve.time=24", "--retention",
+                "-other", "spelling");
+        for (String attribute : advice.keySet()) {
+            RemotingFrame response = updateTopic("+queue.type=SimpleCQ," + attribute);
+
+            assertThat(response.code()).as(attribute).isEqualTo(RemotingResponseCode.ILLEGAL);
+            assertThat(response.remark()).contains(attribute, advice.get(attribute));
+        }
+        assertThat(createdTypes).isEmpty();
+    }
+
+    @Test
+    void topicAttributesThatMatchTheBehaviorOfTheBrokerAreAccepted() throws IOException {
+        for (String type : List.of("NORMAL", "DELAY", "TRANSACTION", "MIXED", "UNSPECIFIED")) {
+            updateTopic("+message.type=" + type);
+        }
+        updateTopic("-message.type");
+        assertThat(createdTypes).hasSize(6).containsOnly(TopicType.TOPIC_TYPE_NORMAL);
+        createdTypes.clear();
+
+        updateTopic("+cleanup.policy=DELETE,+reserve.time=-1,-lite.topic.expiration");
+        // A tool that writes back the configuration that it has read sends no sign.
+        updateTopic("message.type=FIFO");
+
+        assertThat(createdTypes).containsExactly(TopicType.TOPIC_TYPE_UNSPECIFIED, TopicType.TOPIC_TYPE_FIFO);
+    }
+
+    @Test
+    void unsupportedGroupAttributesAreRejectedButTheSettingsThatMqadminAlwaysSendsAreNot() throws IOException {
+        for (String name : List.of("+priority.factor", "+lite.bind.topic", "lite.bind.topic", "+other")) {
+            RemotingFrame response = updateGroup("\"attributes\":{\"" + name + "\":\"50\"}");
+
+            assertThat(response.code()).as(name).isEqualTo(RemotingResponseCode.ILLEGAL);
+            assertThat(response.remark()).contains(name + "=50");
+        }
+        assertThat(configured).isEmpty();
+
+        updateGroup("\"attributes\":{},\"consumeBroadcastEnable\":false,\"consumeFromMinEnable\":false,"
+                + "\"consumeMessageOrderly\":true,\"consumeTimeoutMinute\":15,\"whichBrokerWhenConsumeSlowly\":1");
+        updateGroup("\"attributes\":{\"-priority.factor\":\"\"}");
+
+        assertThat(configured).hasSize(2);
+    }
+
+    @Test
+    void aDrainSeesProducersByTheirHeartbeatsOrSendsUntilTheyDisconnect() throws IOException {
+        String heartbeat = "{\"clientID\":\"a\",\"producerDataSet\":[{\"groupName\":\"GROUP\"}]}";
+        client.ask(34, Map.of(), heartbeat.replace("GROUP", "CLIENT_INNER_PRODUCER"));
+        assertThat(door.clients.describeProducers(0).getConnected()).isFalse();
+
+        try (TestRemotingServer.Client sender = door.connect()) {
+            sender.ask(10, Map.of("topic", "t", "producerGroup", "shop"), "order");
+            assertThat(door.clients.describeProducers(7_000_000))
+                    .isEqualTo(RemotingProducers.newBuilder()
+                            .setConnected(true)
+                            .setIdleMillis(7)
+                            .build());
+        }
+        await().until(() -> !door.clients.describeProducers(0).getConnected());
+
+        client.ask(34, Map.of(), heartbeat.replace("GROUP", "shop"));
+        assertThat(door.clients.describeProducers(0))
+                .isEqualTo(RemotingProducers.newBuilder().setConnected(true).build());
     }
 }

@@ -26,17 +26,18 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * {@code argosy raft drain}: prepares a replica for shutdown. Waits until the other replicas have caught up, then
- * transfers leadership away from it.
+ * {@code argosy raft drain}: prepares a replica for shutdown. Waits until the other replicas have caught up,
+ * transfers leadership away from it, and waits until remoting producers have left it.
  */
 @Command(
         name = "drain",
         description = {
             "Prepares a replica for shutdown: waits until the other replicas have caught up, and transfers"
-                    + " leadership away from it.",
+                    + " leadership away from it. If RocketMQ remoting producers are connected, it then waits until they"
+                    + " use the other replicas.",
             "The drained replica avoids becoming leader, regardless of its priority, until it restarts"
                     + " or one hour has passed. Exits with code 4 if stopping the replica would make the broker"
-                    + " group unavailable."
+                    + " group unavailable, or if remoting producers keep sending to it."
         },
         footer = {"argosy raft drain --replica 2", "argosy raft drain --config /etc/argosy/broker-g1.yaml --wait 60s"})
 final class DrainReplicaCommand extends ClusterClientCommand implements Runnable {
@@ -67,6 +68,15 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
             description = "Maximum time to wait for the other replicas (default: ${DEFAULT-VALUE})")
     private Duration wait = Duration.ZERO;
 
+    @Option(
+            names = "--route-refresh",
+            paramLabel = "DURATION",
+            defaultValue = "30s",
+            description =
+                    "Interval at which remoting producers refresh their routes (pollNameServerInterval). The"
+                            + " command waits 5s longer than this, at most twice; 0s skips the wait (default: ${DEFAULT-VALUE})")
+    private Duration routeRefresh = Duration.ZERO;
+
     @Option(names = "--undo", description = "Cancel the drain, so that the replica can become leader again")
     private boolean undo;
 
@@ -89,11 +99,20 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
         try (AdminClient admin = replica.connect(common.timeout())) {
             DescribeReplicaResponse status = replica.describe(admin);
             id = status.getReplicaId();
-            if (ObservedReplica.member(status, id).filter(MemberInfo::getVoter).isPresent()) {
-                run(admin, replica.group(status));
-            } else {
-                tell("replica " + id + " is not a voter" + (undo ? "" : ": you can stop it now"));
+            Group group = replica.group(status);
+            Optional<MemberInfo> member = ObservedReplica.member(status, id);
+            if (member.filter(MemberInfo::getVoter).isPresent()) {
+                run(admin, group);
+                return;
             }
+            // A learner serves clients too.
+            if (member.isPresent()) {
+                drain(admin, group, !undo);
+                if (!undo) {
+                    awaitProducers(admin, group);
+                }
+            }
+            tell("replica " + id + " is not a voter" + (undo ? "" : ": you can stop it now"));
         }
     }
 
@@ -105,6 +124,21 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
         }
         boolean led = awaitOthers(admin, group).getReplicaId() == id;
         drain(admin, group, true);
+        handOver(admin, group);
+        if (awaitProducers(admin, group)) {
+            handOver(admin, group); // Another replica may have failed during the wait.
+        }
+        tell("replica " + id + (led ? " is no longer the leader" : " is not the leader")
+                + ", and the other replicas have caught up: you can stop it now");
+    }
+
+    private boolean awaitProducers(AdminClient admin, Group group) {
+        return new RemotingProducerWaiter(() -> admin.describeAll(group), Sleeper::sleep, common::note)
+                .await(id, routeRefresh);
+    }
+
+    /** Ensures that another replica leads a healthy majority, and cancels the drain if that fails. */
+    private void handOver(AdminClient admin, Group group) {
         try {
             // Check the other replicas again, because another operator may have drained one of them in the meantime.
             if (awaitOthers(admin, group).getReplicaId() == id) {
@@ -114,8 +148,6 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
             drain(admin, group, false);
             throw e;
         }
-        tell("replica " + id + (led ? " is no longer the leader" : " is not the leader")
-                + ", and the other replicas have caught up: you can stop it now");
     }
 
     private void drain(AdminClient admin, Group group, boolean drained) {

@@ -1,0 +1,110 @@
+package io.argosy.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.wire.testing.Background;
+import io.argosy.wire.testing.LongRun;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.rocketmq.client.apis.ClientException;
+import org.apache.rocketmq.client.apis.producer.Producer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * The rolling restart of the manual, while producers of all three client families send. The long run restarts every
+ * server, and the remoting clients refresh their routes at the default interval. The ordinary run restarts the leader.
+ */
+@ExtendWith(SharedCluster.class)
+class RollingRestartIT {
+
+    /** It has one queue, so a remoting producer's selector chooses among the three replicas. */
+    private static final String TOPIC = "rolling";
+
+    private static final String FIFO_TOPIC = "rolling-fifo";
+
+    private final List<ClientException> grpcFailures = new CopyOnWriteArrayList<>();
+    private final AtomicInteger grpcRounds = new AtomicInteger();
+    private volatile boolean finished;
+
+    @Test
+    @Timeout(600)
+    void noSendFails(TestCluster cluster) throws Exception {
+        cluster.argosy("topic", "create", TOPIC, "--queues", "1");
+        cluster.argosy("topic", "create", FIFO_TOPIC, "--type", "fifo");
+        String[] settings = {"pause=100", "poll=" + (LongRun.ENABLED ? 30_000 : 2000)};
+        try (ClassicClient steady = ClassicClient.start("4.9.8", cluster.endpoints(), settings);
+                ClassicClient rare =
+                        LongRun.ENABLED ? ClassicClient.start("5.3.3", replicas(cluster), settings) : steady;
+                Producer grpc =
+                        TestCluster.officialClient(cluster.endpoints(), false).producer(TOPIC, FIFO_TOPIC);
+                SteadyLoad argosy = new SteadyLoad(cluster, TOPIC)) {
+            sendToEachBrokerName(rare);
+            steady.ask("loading", "load", "ordered", "steady", TOPIC);
+            steady.ask("loading", "load", "plain", "steady", TOPIC);
+            CompletableFuture<Void> grpcLoad =
+                    CompletableFuture.runAsync(() -> sendUntilFinished(grpc), Background.THREADS);
+            awaitProgress(steady, argosy);
+
+            if (LongRun.ENABLED) {
+                cluster.restartNameServers();
+            }
+            int leader = cluster.awaitLeader();
+            for (int replica :
+                    LongRun.ENABLED ? List.of(leader % 3 + 1, leader, (leader + 1) % 3 + 1) : List.of(leader)) {
+                String drain =
+                        "raft drain --wait 1m --replica " + replica + (LongRun.ENABLED ? "" : " --route-refresh 2s");
+                assertThat(cluster.argosy(drain.split(" ", -1))).contains("remoting producers", "you can stop it now");
+                cluster.script("stop", Integer.toString(replica));
+                sendToEachBrokerName(rare);
+                awaitProgress(steady, argosy);
+                cluster.restart(replica);
+            }
+
+            finished = true;
+            grpcLoad.join();
+            steady.ask("stopped", "stop");
+            argosy.finish();
+            assertThat(steady.lines("refused")).isEmpty();
+            assertThat(grpcFailures).isEmpty();
+        } finally {
+            finished = true;
+        }
+    }
+
+    /** A client with these addresses gets its routes from the replicas instead of the name server. */
+    private static String replicas(TestCluster cluster) {
+        return String.join(";", cluster.replicaAddress(1), cluster.replicaAddress(2), cluster.replicaAddress(3));
+    }
+
+    private static void sendToEachBrokerName(ClassicClient client) {
+        for (String queue : List.of("0", "1", "2")) {
+            client.ask("sent", "chosen", "rare", TOPIC, queue, "order");
+        }
+    }
+
+    private void sendUntilFinished(Producer producer) {
+        await().forever().pollInterval(Duration.ofMillis(100)).until(() -> {
+            try {
+                producer.send(RocketMqClientFactory.message(TOPIC, "order"));
+                producer.send(RocketMqClientFactory.message(FIFO_TOPIC, "key" + grpcRounds.get(), "order"));
+            } catch (ClientException e) {
+                grpcFailures.add(e);
+            }
+            grpcRounds.incrementAndGet();
+            return finished;
+        });
+    }
+
+    private void awaitProgress(ClassicClient remoting, SteadyLoad argosy) {
+        int remotingBefore = remoting.lines("acked").size();
+        int grpcBefore = grpcRounds.get();
+        argosy.awaitProgress();
+        await().until(() -> remoting.lines("acked").size() > remotingBefore + 10 && grpcRounds.get() > grpcBefore + 10);
+    }
+}

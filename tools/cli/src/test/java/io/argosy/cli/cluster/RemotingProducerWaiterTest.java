@@ -1,0 +1,81 @@
+package io.argosy.cli.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.RemotingProducers;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+final class RemotingProducerWaiterTest {
+
+    private static final Duration REFRESH = Duration.ofSeconds(30);
+
+    private final List<String> notes = new ArrayList<>();
+    private long nowSeconds;
+
+    /** Returns a waiter for replica 1 and replica 2, one of which receives messages until the given time. */
+    private RemotingProducerWaiter withProducerAt(int replica, long untilSeconds) {
+        return new RemotingProducerWaiter(
+                () -> List.of(
+                        status(3 - replica, RemotingProducers.newBuilder()),
+                        status(
+                                replica,
+                                RemotingProducers.newBuilder()
+                                        .setConnected(true)
+                                        .setIdleMillis(1000 * Math.max(0, nowSeconds - untilSeconds)))),
+                this::advance,
+                notes::add);
+    }
+
+    private void advance(Duration time) {
+        nowSeconds += time.toSeconds();
+    }
+
+    private static DescribeReplicaResponse status(int id, RemotingProducers.Builder producers) {
+        return DescribeReplicaResponse.newBuilder()
+                .setReplicaId(id)
+                .setRemotingProducers(producers)
+                .build();
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({
+        "leaves at its refresh, 1, 31, 35",
+        "sends rarely, 1, -3600, 35",
+        "has only used another replica, 2, 3600, 35",
+        "misses one refresh, 1, 61, 70"
+    })
+    void theWaitOutlastsTheRouteOfAProducer(String producer, int replica, long untilSeconds, long expectedSeconds) {
+        assertThat(withProducerAt(replica, untilSeconds).await(1, REFRESH)).isTrue();
+        assertThat(nowSeconds).as(producer).isEqualTo(expectedSeconds);
+    }
+
+    @Test
+    void aProducerThatStaysFailsTheDrainUnlessTheWaitIsSkipped() {
+        RemotingProducerWaiter waiter = withProducerAt(1, 3600);
+
+        assertThat(waiter.await(1, Duration.ZERO)).isFalse();
+        assertThatThrownBy(() -> waiter.await(1, REFRESH)).hasMessageContaining("do not stop replica 1");
+        assertThat(nowSeconds).isEqualTo(70);
+    }
+
+    @Test
+    void withoutProducersThereIsNoWaitAndOnlyAnOlderReplicaCausesANote() {
+        var all = List.of(
+                status(1, RemotingProducers.newBuilder()),
+                DescribeReplicaResponse.newBuilder().setReplicaId(2).build());
+        RemotingProducerWaiter waiter = new RemotingProducerWaiter(() -> all, this::advance, notes::add);
+
+        assertThat(waiter.await(1, REFRESH)).isFalse();
+        assertThat(waiter.await(2, REFRESH)).isFalse();
+
+        assertThat(nowSeconds).isZero();
+        assertThat(notes).singleElement().asString().contains("replica 2 runs an older version");
+    }
+}
