@@ -65,9 +65,7 @@ final class AckSender {
         List<Lease> batch;
         AckQueue lane;
         synchronized (this) {
-            if (open++ == 0) {
-                idle = new CompletableFuture<>();
-            }
+            began();
             lane = lanes.computeIfAbsent(lease.handle.place(), each -> new AckQueue());
             lane.waiting.add(lease);
             batch = take(lane);
@@ -81,10 +79,27 @@ final class AckSender {
      * @param why a description of the processing failure, which is sent to the broker
      */
     void nack(Lease lease, Duration delay, String why) {
-        callWithRetry(() -> calls.changeInvisible(lease.handle, delay, why), () -> leases.release(lease));
+        began();
+        callWithRetry(() -> calls.changeInvisible(lease.handle, delay, why), () -> {
+            leases.release(lease);
+            finished(1);
+        });
     }
 
-    /** Returns a future that completes when every pending acknowledgement is confirmed or abandoned. */
+    private synchronized void began() {
+        if (open++ == 0) {
+            idle = new CompletableFuture<>();
+        }
+    }
+
+    private synchronized void finished(int count) {
+        open -= count;
+        if (open == 0) {
+            idle.complete(null);
+        }
+    }
+
+    /** Returns a future that completes when every pending result is confirmed or abandoned. */
     synchronized CompletableFuture<Void> idle() {
         return idle;
     }
@@ -109,17 +124,10 @@ final class AckSender {
         callWithRetry(() -> calls.ackOrFail(handles), () -> {
             batch.forEach(leases::release);
             List<Lease> next;
-            CompletableFuture<Void> nowIdle = null;
             synchronized (this) {
-                open -= batch.size();
-                if (open == 0) {
-                    nowIdle = idle;
-                }
+                finished(batch.size());
                 lane.inFlight = false;
                 next = take(lane);
-            }
-            if (nowIdle != null) {
-                nowIdle.complete(null);
             }
             send(lane, next);
         });

@@ -130,9 +130,17 @@ public final class ArgosyClient implements AutoCloseable {
         return ClusterDescription.of(await(link.describeCluster(timeout)));
     }
 
-    /** Closes the producers and consumers created from this client, and then the connections. */
+    /**
+     * Closes the producers and consumers created from this client, and then the connections. Push consumers close
+     * first, so that their running listener calls can still send.
+     */
     @Override
     public void close() {
+        for (AutoCloseable each : open) {
+            if (each instanceof PushConsumer consumer) {
+                closeQuietly(consumer::closeAndAwait);
+            }
+        }
         for (AutoCloseable each : open) {
             closeQuietly(each);
         }
@@ -247,9 +255,15 @@ public final class ArgosyClient implements AutoCloseable {
         /**
          * Sets the name servers or brokers to connect to, as {@code host:port} addresses separated by commas or
          * semicolons. The default port is 8081.
+         *
+         * @throws IllegalArgumentException if the text contains no valid address
          */
         public Builder endpoints(String hostPorts) {
             endpoints = HostPort.parseList(hostPorts);
+            if (endpoints.stream().noneMatch(HostPort::hasValidHost)) {
+                throw new IllegalArgumentException("'" + hostPorts + "' contains no valid host name or IP address;"
+                        + " give host:port, without a scheme or path");
+            }
             return this;
         }
 
@@ -257,13 +271,20 @@ public final class ArgosyClient implements AutoCloseable {
          * Sets the RocketMQ resource namespace that is sent with topic and consumer group names. The default is empty.
          */
         public Builder namespace(String name) {
-            namespace = name;
+            namespace = name.isBlank() ? "" : ArgumentChecks.headerValue(name, "the namespace");
             return this;
         }
 
-        /** Sets the access key with which all requests are signed. By default, requests are not signed. */
+        /**
+         * Sets the access key with which all requests are signed. By default, or if both values are blank, requests are
+         * not signed.
+         *
+         * @throws IllegalArgumentException if only one value is blank
+         */
         public Builder accessKey(String accessKeyId, String secretKey) {
-            accessKey = Optional.of(new AccessKey(accessKeyId, secretKey));
+            accessKey = ArgumentChecks.bothSet(accessKeyId, "the access key", secretKey, "the secret key")
+                    ? Optional.of(new AccessKey(ArgumentChecks.headerValue(accessKeyId, "the access key"), secretKey))
+                    : Optional.empty();
             return this;
         }
 
@@ -284,22 +305,30 @@ public final class ArgosyClient implements AutoCloseable {
             return this;
         }
 
-        /** Enables TLS, and trusts the certificate authorities in the given PEM file instead of those of the JVM. */
+        /**
+         * Enables TLS, and trusts the certificate authorities in the given PEM file instead of those of the JVM. An
+         * empty path only enables TLS.
+         */
         public Builder trustedCertificates(Path pem) {
-            trustedCertificates = Optional.of(pem);
+            trustedCertificates =
+                    Optional.of(pem).filter(path -> !path.toString().isBlank());
             tls = true;
             return this;
         }
 
         /**
          * Enables TLS with a client certificate, which servers may accept instead of an access key to identify the
-         * user.
+         * user. Two empty paths only enable TLS.
          *
          * @param chain the PEM file with the certificate chain, client certificate first
          * @param key the PEM file with the unencrypted private key
+         * @throws IllegalArgumentException if only one path is empty
          */
         public Builder certificate(Path chain, Path key) {
-            certificate = Optional.of(new PemFiles(chain, key));
+            certificate =
+                    ArgumentChecks.bothSet(chain.toString(), "the certificate path", key.toString(), "the key path")
+                            ? Optional.of(new PemFiles(chain, key))
+                            : Optional.empty();
             tls = true;
             return this;
         }

@@ -1,11 +1,12 @@
 package io.argosy.client;
 
 import io.argosy.proto.v2.Code;
+import io.argosy.wire.name.MessageAttributeRules;
 import io.argosy.wire.name.ResourceNames;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Validates option ranges, topic names and consumer group names. */
+/** Validates options, topic names and consumer group names. */
 final class ArgumentChecks {
 
     private ArgumentChecks() {}
@@ -28,6 +29,23 @@ final class ArgumentChecks {
             throw new ArgosyException.Refused("'" + name + "' is not a valid name: " + problem.get(), code.getNumber());
         }
         return name;
+    }
+
+    /** Returns true if both settings have a value, and false if both are blank. Throws if only one is blank. */
+    static boolean bothSet(String first, String firstName, String second, String secondName) {
+        if (first.isBlank() != second.isBlank()) {
+            throw new IllegalArgumentException((first.isBlank() ? firstName : secondName) + " is empty; set both "
+                    + firstName + " and " + secondName + ", or neither");
+        }
+        return !first.isBlank();
+    }
+
+    /** Returns the value, or throws if a request header cannot carry it. */
+    static String headerValue(String value, String name) {
+        if (MessageAttributeRules.hasControlCharacter(value)) {
+            throw new IllegalArgumentException(name + " must not contain a line break or another control character");
+        }
+        return value;
     }
 
     static Duration positive(Duration value, String name) {

@@ -370,10 +370,15 @@ public final class Producer implements AutoCloseable {
         if (known != null) {
             return known;
         }
-        TopicRoute route = client.route(name, options.maxBlock());
+        TopicRoute route = client.route(name, routeTimeout());
         TopicSendBacklogs queues = topics.computeIfAbsent(name, topic -> batches.topic(route));
         route.groups().forEach(sessions::ensure);
         return queues;
+    }
+
+    /** Returns the timeout of a route lookup. With a timeout of zero, no lookup would ever be sent. */
+    private Duration routeTimeout() {
+        return options.maxBlock().isZero() ? client.link().settings().requestTimeout() : options.maxBlock();
     }
 
     private void onRoute(TopicRoute route) {
@@ -394,7 +399,7 @@ public final class Producer implements AutoCloseable {
      */
     @SuppressWarnings("FutureReturnValueIgnored") // Safe: failures are handled in whenComplete callbacks.
     private void openSessions(String topic) {
-        client.link().route(topic, options.maxBlock()).whenComplete((route, failure) -> {
+        client.link().route(topic, routeTimeout()).whenComplete((route, failure) -> {
             if (failure == null) {
                 route.groups().forEach(sessions::ensure);
             } else if (!closed) {
@@ -507,7 +512,8 @@ public final class Producer implements AutoCloseable {
          *
          * @param bytes the maximum number of accepted, unacknowledged bytes; the default is 64 MiB
          * @param wait how long a send waits for space before it fails with {@link ArgosyException.BufferFull}; the
-         *     default is 30 s, and zero fails immediately
+         *     default is 30 s, and zero fails immediately. With zero, the first send to a topic still waits for its
+         *     route, for at most the request timeout.
          */
         public Builder buffer(long bytes, Duration wait) {
             bufferBytes = ArgumentChecks.within(bytes, 1, Long.MAX_VALUE, "bufferBytes");

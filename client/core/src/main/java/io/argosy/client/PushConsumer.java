@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
@@ -69,7 +70,10 @@ public final class PushConsumer implements AutoCloseable {
 
     private static final long SOON_MILLIS = 20;
     private static final long LATER_MILLIS = 1_000;
-    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration ACK_TIMEOUT = Duration.ofSeconds(30);
+
+    /** How long interrupted listener calls may take to return before their messages go to other consumers. */
+    private static final Duration INTERRUPT_GRACE = Duration.ofSeconds(5);
 
     /** The minimum interval between two logged stack traces of listener failures. */
     private static final long TRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -81,6 +85,7 @@ public final class PushConsumer implements AutoCloseable {
     private final int cacheMessagesMax;
     private final int receivesPerGroup;
     private final boolean reportsFailures;
+    private final Duration closeTimeout;
     private final ReceiveAndAckRpcs calls;
     private final LeaseRenewer leases;
     private final AckSender results;
@@ -99,6 +104,11 @@ public final class PushConsumer implements AutoCloseable {
     private volatile int batchUsual = 32;
     private volatile boolean closed;
 
+    /** Whether {@link #close} has interrupted the running listener calls. */
+    private volatile boolean interrupted;
+
+    private final CountDownLatch terminated = new CountDownLatch(1);
+
     private PushConsumer(Builder builder, MessageListener listener) {
         this.client = builder.client;
         this.link = client.link();
@@ -111,9 +121,10 @@ public final class PushConsumer implements AutoCloseable {
                 link::nanoTime);
         this.receivesPerGroup = builder.receivesPerGroup;
         this.reportsFailures = builder.tellsFailures;
+        this.closeTimeout = builder.closeTimeout;
         this.nextTraceNanos = new AtomicLong(link.nanoTime());
         RequestHeaderSigner identity = client.newConcurrentIdentity();
-        this.calls = new ReceiveAndAckRpcs(link, identity, builder.group, CLOSE_TIMEOUT);
+        this.calls = new ReceiveAndAckRpcs(link, identity, builder.group, ACK_TIMEOUT);
         this.leases = new LeaseRenewer(link, calls);
         this.results = new AckSender(link, calls, leases, () -> closed);
         this.threads = builder.threads.orElseGet(() -> DaemonThreads.pool(
@@ -287,7 +298,7 @@ public final class PushConsumer implements AutoCloseable {
         } catch (RejectedExecutionException e) {
             // The executor rejects tasks because the consumer is closing. The broker redelivers the message once it
             // learns that the consumer has closed.
-            drop(message, lease);
+            drop(message);
         } catch (OutOfMemoryError e) {
             // The operating system cannot start another thread right now.
             log.warn("no thread for a listener, trying again message={}", message, e);
@@ -297,11 +308,15 @@ public final class PushConsumer implements AutoCloseable {
 
     private void consume(ReceivedMessage message, Lease lease) {
         if (closed || !leases.holds(lease)) {
-            drop(message, lease);
+            drop(message);
             return;
         }
         try {
             Optional<String> rejection = call(message);
+            if (interrupted) {
+                // The message did not cause a failure, and a normal return may have left the work unfinished.
+                return;
+            }
             if (rejection.isEmpty()) {
                 results.ack(lease);
             } else {
@@ -356,15 +371,18 @@ public final class PushConsumer implements AutoCloseable {
         return reportsFailures ? ConsumerFailureText.of(thrown) : "";
     }
 
-    /** Discards a message that the listener has not seen. The broker redelivers it. */
-    private void drop(ReceivedMessage message, Lease lease) {
-        leases.release(lease);
+    /**
+     * Discards a message that the listener has not seen. A closing consumer keeps renewing the lease, because the broker
+     * may count an expired lease as a delivery attempt.
+     */
+    private void drop(ReceivedMessage message) {
         prefetch.dropped(message.bodySizeBytes());
     }
 
     /**
-     * Stops receiving, waits up to 30 s for running listener calls before it interrupts them, and sends their
-     * acknowledgements. Prefetched messages that the listener has not seen are redelivered to other consumers.
+     * Stops receiving, waits for running listener calls, and sends their results. Calls that exceed the
+     * {@link Builder#closeTimeout close timeout} are interrupted, and their results are ignored. Their messages, and
+     * prefetched messages, are redelivered to other consumers without using up a delivery attempt.
      */
     @Override
     public void close() {
@@ -372,24 +390,55 @@ public final class PushConsumer implements AutoCloseable {
             return;
         }
         closed = true;
-        link.removeRouteListener(routeListener);
-        loops.values().forEach(ReceiveLoop::cancel);
-        threads.shutdown();
         try {
-            if (!threads.awaitTermination(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
-                log.warn("listeners still run {} s after close; they are interrupted", CLOSE_TIMEOUT.toSeconds());
-                threads.shutdownNow();
+            link.removeRouteListener(routeListener);
+            loops.values().forEach(ReceiveLoop::cancel);
+            stopListeners();
+            if (!CallbackDeadlockGuard.inside()) {
+                CallbackDeadlockGuard.awaitEnd(results.idle(), ACK_TIMEOUT);
+            }
+            leases.close();
+            sessions.close();
+            client.closed(this);
+        } finally {
+            terminated.countDown();
+        }
+    }
+
+    /** Closes the consumer, or waits for the thread that is already closing it. */
+    void closeAndAwait() {
+        close();
+        try {
+            if (!CallbackDeadlockGuard.inside()) {
+                terminated.await();
             }
         } catch (InterruptedException e) {
-            threads.shutdownNow();
             Thread.currentThread().interrupt();
         }
-        if (!CallbackDeadlockGuard.inside()) {
-            CallbackDeadlockGuard.awaitEnd(results.idle(), CLOSE_TIMEOUT);
+    }
+
+    private void stopListeners() {
+        threads.shutdown();
+        if (awaitListeners(closeTimeout)) {
+            return;
         }
-        leases.close();
-        sessions.close();
-        client.closed(this);
+        log.warn(
+                "interrupting running listener calls; their messages will be redelivered closeTimeout={}",
+                closeTimeout);
+        interrupted = true;
+        threads.shutdownNow();
+        if (!awaitListeners(INTERRUPT_GRACE)) {
+            log.warn("interrupted listener calls are still running; other consumers may now receive their messages");
+        }
+    }
+
+    private boolean awaitListeners(Duration timeout) {
+        try {
+            return threads.awaitTermination(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
     }
 
     private final class SessionOwner extends ConsumerSessionDescriptor {
@@ -440,6 +489,7 @@ public final class PushConsumer implements AutoCloseable {
         private long cacheBytesMax = 64L << 20;
         private int receivesPerGroup = 2;
         private boolean tellsFailures = true;
+        private Duration closeTimeout = Duration.ofSeconds(30);
         private Optional<ExecutorService> threads = Optional.empty();
 
         Builder(ArgosyClient client, String group) {
@@ -502,6 +552,15 @@ public final class PushConsumer implements AutoCloseable {
          */
         public Builder tellFailures(boolean tell) {
             tellsFailures = tell;
+            return this;
+        }
+
+        /**
+         * Sets how long {@link PushConsumer#close} waits for running listener calls before it interrupts them. The
+         * default is 30 s. Interrupted calls get another 5 s to return.
+         */
+        public Builder closeTimeout(Duration timeout) {
+            closeTimeout = ArgumentChecks.notNegative(timeout, "closeTimeout");
             return this;
         }
 

@@ -18,6 +18,9 @@ final class ErrorExplanations {
      * @param given whether the application configured this server, as opposed to a replica found by discovery
      */
     static String transport(HostPort server, Status status, boolean tls, boolean given) {
+        if (status.getCause() instanceof GrpcCall.LocalFailure local) {
+            return "an error in this client ended the request to " + server + ": " + local.getMessage();
+        }
         for (Throwable cause = status.getCause(); cause != null; cause = next(cause)) {
             if (cause instanceof UnknownHostException) {
                 return "host name '" + server.host() + "' cannot be resolved; check the endpoints for a typing error";

@@ -211,7 +211,16 @@ final class GrpcCall<Q, R> {
     private static Status failed(Throwable failure) {
         return Status.INTERNAL
                 .withDescription(String.valueOf(failure.getMessage()))
-                .withCause(failure);
+                .withCause(new LocalFailure(failure));
+    }
+
+    /** Marks an exception that was thrown in this process, as opposed to a failure of the network or the server. */
+    static final class LocalFailure extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        LocalFailure(Throwable cause) {
+            super(cause);
+        }
     }
 
     private final class Events extends ClientCall.Listener<R> {

@@ -1,5 +1,7 @@
 package io.argosy.client.internal;
 
+import java.net.URI;
+import java.net.URISyntaxException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -52,6 +54,15 @@ public record HostPort(String host, int port) {
             throw new IllegalArgumentException("no endpoint in '" + text + "'; give host:port, several with commas");
         }
         return List.copyOf(found);
+    }
+
+    /** Returns whether the host has the syntax of an IP address or a host name, which may contain underscores. */
+    public boolean hasValidHost() {
+        try {
+            return new URI(null, null, host.replace('_', 'x'), port, null, null, null).getPort() == port;
+        } catch (URISyntaxException e) {
+            return false;
+        }
     }
 
     private static int port(String digits, String whole) {

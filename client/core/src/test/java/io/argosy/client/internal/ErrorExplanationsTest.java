@@ -24,4 +24,13 @@ class ErrorExplanationsTest {
         assertThat(explained("unable to find valid certification path to requested target"))
                 .startsWith("the certificate of broker-1:8081 is not trusted");
     }
+
+    @Test
+    void aLocalExceptionIsNotDescribedAsAFailedConnection() {
+        Status status = Status.INTERNAL.withCause(new GrpcCall.LocalFailure(new NoSuchMethodError("parse")));
+
+        assertThat(ErrorExplanations.transport(HostPort.parse("broker-1"), status, false, true))
+                .startsWith("an error in this client")
+                .endsWith("NoSuchMethodError: parse");
+    }
 }

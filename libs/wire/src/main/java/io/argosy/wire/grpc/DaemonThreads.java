@@ -25,9 +25,18 @@ public final class DaemonThreads {
         return task -> named(prefix + "-" + number.incrementAndGet()).newThread(task);
     }
 
-    /** Returns a pool of up to {@code size} numbered threads, which start on demand and end when they are idle. */
+    /**
+     * Returns a pool of up to {@code size} numbered threads, which start on demand and end when they are idle. They have
+     * the caller's context class loader, not that of the network thread that happens to submit a task.
+     */
     public static ThreadPoolExecutor pool(String prefix, int size, long idleSeconds, BlockingQueue<Runnable> queue) {
-        var pool = new ThreadPoolExecutor(size, size, idleSeconds, TimeUnit.SECONDS, queue, numbered(prefix));
+        ClassLoader loader = Thread.currentThread().getContextClassLoader();
+        ThreadFactory factory = numbered(prefix);
+        var pool = new ThreadPoolExecutor(size, size, idleSeconds, TimeUnit.SECONDS, queue, task -> {
+            Thread thread = factory.newThread(task);
+            thread.setContextClassLoader(loader);
+            return thread;
+        });
         pool.allowCoreThreadTimeOut(true);
         return pool;
     }

@@ -1,0 +1,131 @@
+package io.argosy.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The listener threads of a push consumer, and their running calls when the consumer or its client closes. */
+final class PushConsumerLifecycleTest {
+
+    private static final Duration LONG = Duration.ofMinutes(2);
+
+    private final FakeCluster cluster = new FakeCluster(1);
+    private final ArgosyClient client = FakeCluster.patientClient(cluster.allEndpoints());
+    private final CountDownLatch proceed = new CountDownLatch(1);
+
+    PushConsumerLifecycleTest() throws IOException {
+        cluster.topic("t", 1);
+        cluster.publish("t", "a");
+    }
+
+    @AfterEach
+    void stop() {
+        proceed.countDown();
+        client.close();
+        cluster.close();
+    }
+
+    /** Returns a consumer whose listener has been called. */
+    private PushConsumer running(Duration closeTimeout, MessageListener listener) throws InterruptedException {
+        CountDownLatch called = new CountDownLatch(1);
+        PushConsumer consumer = client.pushConsumer("g")
+                .subscribe("t")
+                .closeTimeout(closeTimeout)
+                .listener(message -> {
+                    called.countDown();
+                    return listener.consume(message);
+                })
+                .build();
+        called.await();
+        return consumer;
+    }
+
+    private static Thread blockedIn(Runnable close) {
+        Thread thread = new Thread(close);
+        thread.start();
+        await().until(thread::getState, state -> state == Thread.State.WAITING || state == Thread.State.TIMED_WAITING);
+        return thread;
+    }
+
+    @ParameterizedTest
+    @EnumSource(ConsumeResult.class)
+    void theResultOfAnInterruptedCallIsNotSent(ConsumeResult result) throws InterruptedException {
+        PushConsumer consumer = running(Duration.ZERO, message -> {
+            try {
+                proceed.await();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+            return result;
+        });
+
+        consumer.close();
+
+        assertThat(consumer.cachedMessages()).isZero();
+        assertThat(cluster.acks).isEmpty();
+        assertThat(cluster.changes).isEmpty();
+    }
+
+    @Test
+    void aFailureWithinTheCloseTimeoutIsSent() throws InterruptedException {
+        PushConsumer consumer = running(LONG, message -> {
+            proceed.await();
+            return ConsumeResult.FAILURE;
+        });
+        Thread closing = blockedIn(consumer::close);
+
+        proceed.countDown();
+        closing.join();
+
+        assertThat(cluster.changes).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRunningCallCanSendWhileTheClientCloses(boolean consumerIsClosing) throws InterruptedException {
+        cluster.topic("out", 1);
+        List<Producer> producers =
+                Stream.generate(client.producer()::build).limit(4).toList();
+        PushConsumer consumer = running(LONG, message -> {
+            proceed.await();
+            producers.forEach(producer -> producer.send(Message.of("out", message.body())));
+            return ConsumeResult.SUCCESS;
+        });
+        if (consumerIsClosing) {
+            blockedIn(consumer::close);
+        }
+        Thread closing = blockedIn(client::close);
+
+        proceed.countDown();
+        closing.join();
+
+        assertThat(cluster.acks).hasSize(1);
+    }
+
+    @Test
+    void aListenerHasTheContextClassLoaderOfTheThreadThatBuiltTheConsumer() throws Exception {
+        assertThat(client.queues("t")).hasSize(1);
+        CompletableFuture<ClassLoader> seen = new CompletableFuture<>();
+        ClassLoader application = new ClassLoader() {};
+        Thread building = new Thread(client.pushConsumer("g").subscribe("t").listener(message -> {
+            seen.complete(Thread.currentThread().getContextClassLoader());
+            return ConsumeResult.SUCCESS;
+        })::build);
+        building.setContextClassLoader(application);
+
+        building.start();
+
+        assertThat(seen.get()).isSameAs(application);
+    }
+}
