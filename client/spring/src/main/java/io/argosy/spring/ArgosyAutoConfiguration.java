@@ -5,10 +5,12 @@ import io.argosy.client.ArgosyMetrics;
 import io.argosy.client.Producer;
 import java.nio.file.Path;
 import java.util.Optional;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
 import org.springframework.context.annotation.Bean;
@@ -25,8 +27,8 @@ import org.springframework.core.env.Environment;
 public final class ArgosyAutoConfiguration {
 
     @Bean
-    static TlsFlagBindAdvisor argosyTlsSwitch() {
-        return new TlsFlagBindAdvisor();
+    static ConfigurationPropertiesBindHandlerAdvisor argosyBindAdvisor() {
+        return PropertiesBindHandler::new;
     }
 
     @Bean
@@ -39,6 +41,10 @@ public final class ArgosyAutoConfiguration {
 
         @Override
         public String endpoints() {
+            if (properties.endpoints().stream().allMatch(String::isBlank)) {
+                throw new IllegalArgumentException(
+                        "argosy.endpoints is empty: set it to the cluster's host:port addresses");
+            }
             return String.join(",", properties.endpoints());
         }
 
@@ -109,6 +115,11 @@ public final class ArgosyAutoConfiguration {
             ArgosyClient client,
             ArgosyProperties properties) {
         return new ArgosyListeners(new ListenerMethodScanner(beans, environment, client, properties.listener()));
+    }
+
+    @Bean
+    ListenerShutdownBarrier argosyListenerShutdownBarrier(ObjectProvider<ArgosyListeners> listeners) {
+        return new ListenerShutdownBarrier(listeners);
     }
 
     /** Declares the client's metrics, which Spring Boot binds to its meter registries. */

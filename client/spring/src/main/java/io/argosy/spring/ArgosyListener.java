@@ -13,7 +13,8 @@ import java.lang.annotation.Target;
  * <p>The first parameter is a {@code String} (UTF-8), a {@code byte[]}, a {@link io.argosy.client.ReceivedMessage}, or
  * any type to which the application's {@link org.springframework.messaging.converter.MessageConverter} bean converts
  * the body. An optional second parameter is a {@code ReceivedMessage}. The method returns {@code void} or a
- * {@link io.argosy.client.ConsumeResult}.
+ * {@link io.argosy.client.ConsumeResult}. Other message types, such as Spring's {@code Message}, and header parameters
+ * are rejected at startup.
  *
  * <p>The message is acknowledged when the method returns normally, unless it returns {@code FAILURE}. After a failure
  * or an exception, the message is redelivered according to the consumer group's retry settings, and finally moves to

@@ -18,7 +18,7 @@ public final class ArgosyListeners implements SmartLifecycle, SmartInitializingS
     private static final Logger log = LoggerFactory.getLogger(ArgosyListeners.class);
 
     /** The lifecycle phase. Listeners start after, and stop before, the web servers and executors that they may use. */
-    private static final int PHASE = Integer.MAX_VALUE - 100;
+    static final int PHASE = Integer.MAX_VALUE - 100;
 
     private final ListenerMethodScanner search;
 
@@ -29,6 +29,9 @@ public final class ArgosyListeners implements SmartLifecycle, SmartInitializingS
 
     /** Completes when the most recently started consumers are closed. */
     private CompletableFuture<Void> ended = CompletableFuture.completedFuture(null);
+
+    /** Completes when all consumers that have been told to stop are closed, including those of earlier starts. */
+    private CompletableFuture<Void> stopped = ended;
 
     ArgosyListeners(ListenerMethodScanner search) {
         this.search = search;
@@ -62,7 +65,8 @@ public final class ArgosyListeners implements SmartLifecycle, SmartInitializingS
 
     /**
      * Stops all listeners, and waits until the messages that they are processing are finished and acknowledged.
-     * Listener calls that are still running after 30 s are interrupted. Must not be called from a listener.
+     * Listener calls that are still running after {@code spring.lifecycle.timeout-per-shutdown-phase} (30 s by default)
+     * are interrupted, as {@link PushConsumer#close} describes. Must not be called from a listener.
      */
     @Override
     public void stop() {
@@ -90,8 +94,13 @@ public final class ArgosyListeners implements SmartLifecycle, SmartInitializingS
                         end.complete(null);
                     });
             consumers = List.of();
+            stopped = CompletableFuture.allOf(stopped, end);
         }
-        return end;
+        return stopped;
+    }
+
+    synchronized boolean isStopping() {
+        return !stopped.isDone();
     }
 
     @Override

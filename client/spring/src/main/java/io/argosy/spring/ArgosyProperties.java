@@ -34,6 +34,11 @@ public record ArgosyProperties(
 
     public ArgosyProperties {
         endpoints = List.copyOf(endpoints);
+        if (namespace != null && namespace.contains("${")) {
+            // A broker accepts any namespace that it does not know, and would serve the shared topics.
+            throw new IllegalArgumentException("argosy.namespace has the unresolved placeholder " + namespace
+                    + ": define it, or give it a default");
+        }
         if (user == null ? userSecret != null : userSecret == null && userSecretFile == null) {
             throw new IllegalArgumentException(
                     "argosy.user requires argosy.user-secret or argosy.user-secret-file: set both a user and"
@@ -90,7 +95,8 @@ public record ArgosyProperties(
             @DefaultValue List<String> transactionTopics) {
 
         public Producer {
-            transactionTopics = List.copyOf(transactionTopics);
+            transactionTopics =
+                    transactionTopics.stream().filter(topic -> !topic.isBlank()).toList();
         }
     }
 

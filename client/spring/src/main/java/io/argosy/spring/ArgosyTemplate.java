@@ -14,7 +14,8 @@ import org.springframework.messaging.converter.MessageConverter;
  * Sends objects as messages, in the form in which an {@link ArgosyListener} reads them. Thread-safe.
  *
  * <p>A {@code byte[]} is sent unchanged and a {@code String} as UTF-8. Any other object is converted by the
- * application's {@link MessageConverter} bean, or to JSON with Spring Boot's mapper if there is no such bean.
+ * application's {@link MessageConverter} bean, or to JSON with Spring Boot's mapper if there is no such bean. A bean
+ * named {@code argosyMessageConverter} takes precedence. To send a complete {@link Message}, use the {@link Producer}.
  */
 public final class ArgosyTemplate {
 
@@ -41,7 +42,8 @@ public final class ArgosyTemplate {
     /**
      * Returns a builder with the converted payload. Add a tag, keys or a delay, and send it with the {@link Producer}.
      *
-     * @throws IllegalArgumentException if the application has no converter, or several and none is primary
+     * @throws IllegalArgumentException if the payload is itself a message, or if the application has no converter, or
+     *     several and none is selected
      * @throws MessageConversionException if the converter cannot convert the payload
      */
     public Message.Builder message(String topic, Object payload) {
@@ -57,6 +59,7 @@ public final class ArgosyTemplate {
     }
 
     private @Nullable Object converted(Object payload) {
+        MessageTypes.checkPayload(payload);
         MessageConverter known = converter;
         if (known == null) {
             known = converters.forType(payload.getClass());

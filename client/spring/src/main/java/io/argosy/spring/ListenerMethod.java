@@ -7,17 +7,22 @@ import io.argosy.client.MessageListener;
 import io.argosy.client.ReceivedMessage;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.util.Collection;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.core.MethodParameter;
+import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.messaging.Message;
+import org.springframework.messaging.MessageHeaders;
 import org.springframework.messaging.converter.MessageConversionException;
 import org.springframework.messaging.converter.MessageConverter;
 import org.springframework.messaging.converter.SmartMessageConverter;
+import org.springframework.messaging.handler.annotation.Header;
+import org.springframework.messaging.handler.annotation.Headers;
 import org.springframework.messaging.support.GenericMessage;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.ReflectionUtils;
@@ -41,6 +46,12 @@ final class ListenerMethod implements MessageListener {
         check(declared, beanClass);
         this.bean = bean;
         this.method = AopUtils.selectInvocableMethod(declared, bean.getClass());
+        if (AopUtils.isCglibProxy(bean)
+                && Modifier.isFinal(declared.getModifiers())
+                && !Modifier.isStatic(declared.getModifiers())) {
+            throw new IllegalArgumentException(
+                    "it is final, so it would run on the bean's proxy, whose fields are null:" + " remove 'final'");
+        }
         ReflectionUtils.makeAccessible(method);
         this.argument = argument(new MethodParameter(declared, 0).withContainingClass(beanClass), converter);
     }
@@ -66,6 +77,12 @@ final class ListenerMethod implements MessageListener {
     private static Function<ReceivedMessage, Object> argument(
             MethodParameter parameter, Supplier<MessageConverter> converter) {
         Class<?> type = parameter.getParameterType();
+        if (type == MessageHeaders.class
+                || parameter.hasParameterAnnotation(Header.class)
+                || parameter.hasParameterAnnotation(Headers.class)) {
+            throw new IllegalArgumentException("its header parameter would receive the body:"
+                    + " take a ReceivedMessage, and read its properties");
+        }
         if (type == ReceivedMessage.class) {
             return message -> message;
         }
@@ -75,6 +92,7 @@ final class ListenerMethod implements MessageListener {
         if (type == String.class) {
             return message -> new String(message.body(), UTF_8);
         }
+        MessageTypes.checkParameter(ResolvableType.forMethodParameter(parameter));
         MessageConverter found = converter.get();
         boolean takesList = type.isArray() || Collection.class.isAssignableFrom(type);
         return message -> {

@@ -6,27 +6,35 @@ import io.argosy.client.Filter;
 import io.argosy.client.PushConsumer;
 import java.io.IOException;
 import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.beans.factory.BeanExpressionException;
 import org.springframework.beans.factory.BeanInitializationException;
 import org.springframework.beans.factory.config.BeanExpressionContext;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.expression.StandardBeanExpressionResolver;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.NestedExceptionUtils;
-import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.core.annotation.MergedAnnotationPredicates;
+import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.classreading.SimpleMetadataReaderFactory;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils.MethodFilter;
 
 /**
  * Finds the {@link ArgosyListener} methods of all beans, including lazy beans, and validates all of them before any
@@ -41,31 +49,51 @@ record ListenerMethodScanner(
     private static final Logger log = LoggerFactory.getLogger(ListenerMethodScanner.class);
 
     /**
-     * Returns one consumer builder per listener method.
+     * Returns one consumer builder per listener annotation.
      *
      * @throws BeanInitializationException if a method is not a valid listener
      */
     List<PushConsumer.Builder> consumers() {
         List<PushConsumer.Builder> consumers = new ArrayList<>();
         for (String name : beans.getBeanNamesForType(Object.class)) {
-            // Skip the target bean of a scoped proxy, because its listener methods are found through the proxy bean.
-            Class<?> target =
-                    ScopedProxyUtils.isScopedTarget(name) ? null : AutoProxyUtils.determineTargetClass(beans, name);
+            // Skip the target bean of a scoped proxy, because its listener methods are called through the proxy bean.
+            Class<?> target = ScopedProxyUtils.isScopedTarget(name) ? null : targetClass(name);
             if (target != null) {
                 Class<?> type = ClassUtils.getUserClass(target);
-                methods(type).forEach((method, listener) -> consumers.add(checked(name, type, method, listener)));
+                for (Method method : methods(type)) {
+                    annotations(method).forEach(listener -> consumers.add(checked(name, type, method, listener)));
+                }
             }
         }
         return consumers;
     }
 
-    private static Map<Method, ArgosyListener> methods(Class<?> type) {
+    /** Returns the class behind the bean's proxies. The class of an interface-based proxy has no annotations. */
+    private @Nullable Class<?> targetClass(String name) {
+        String scoped = ScopedProxyUtils.getTargetBeanName(name);
+        Class<?> type = AutoProxyUtils.determineTargetClass(beans, beans.containsLocalBean(scoped) ? scoped : name);
+        return type != null && Proxy.isProxyClass(type) && beans.containsSingleton(name)
+                ? AopProxyUtils.ultimateTargetClass(beans.getBean(name))
+                : type;
+    }
+
+    /** Returns the method's direct and composed annotations, or else those of the nearest method that it overrides. */
+    private static List<ArgosyListener> annotations(Method method) {
+        return MergedAnnotations.from(method, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY).stream(
+                        ArgosyListener.class)
+                .filter(MergedAnnotationPredicates.firstRunOf(MergedAnnotation::getAggregateIndex))
+                .map(MergedAnnotation::synthesize)
+                .distinct()
+                .toList();
+    }
+
+    private static Set<Method> methods(Class<?> type) {
         if (!AnnotationUtils.isCandidateClass(type, ArgosyListener.class)) {
-            return Map.of();
+            return Set.of();
         }
         try {
-            return MethodIntrospector.selectMethods(type, (MethodIntrospector.MetadataLookup<ArgosyListener>)
-                    method -> AnnotatedElementUtils.findMergedAnnotation(method, ArgosyListener.class));
+            return MethodIntrospector.selectMethods(
+                    type, (MethodFilter) method -> !annotations(method).isEmpty());
         } catch (IllegalStateException | LinkageError e) {
             if (hasListener(type)) {
                 throw new BeanInitializationException(
@@ -78,7 +106,7 @@ record ListenerMethodScanner(
             // Skip this bean, which has no listeners. Beans of libraries may have methods that refer to optional
             // classes that are not on the class path.
             log.debug("not searched for listeners class={}", type.getName(), e);
-            return Map.of();
+            return Set.of();
         }
     }
 
@@ -108,7 +136,7 @@ record ListenerMethodScanner(
         Object bean = beans.getBean(beanName);
         try {
             String concurrency = resolved(listener.concurrency());
-            return client.pushConsumer(resolved(listener.group()))
+            PushConsumer.Builder consumer = client.pushConsumer(resolved(listener.group()))
                     .subscribe(resolved(listener.topic()), filter(listener))
                     .concurrency(concurrency.isEmpty() ? defaults.concurrency() : threads(concurrency))
                     .cache(defaults.cacheMessages(), defaults.cacheSize().toBytes())
@@ -118,6 +146,10 @@ record ListenerMethodScanner(
                             method,
                             type,
                             () -> new PayloadConverters(beans).forType(method.getParameterTypes()[0])));
+            Binder.get(environment)
+                    .bind("spring.lifecycle.timeout-per-shutdown-phase", Duration.class)
+                    .ifBound(consumer::closeTimeout);
+            return consumer;
         } catch (IllegalArgumentException | IllegalStateException | BeanExpressionException | ArgosyException e) {
             throw new BeanInitializationException(
                     "@ArgosyListener on " + ClassUtils.getQualifiedMethodName(method, type) + " cannot be used: "

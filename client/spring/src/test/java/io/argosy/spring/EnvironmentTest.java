@@ -3,15 +3,27 @@ package io.argosy.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.lang.reflect.RecordComponent;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
@@ -76,5 +88,56 @@ final class EnvironmentTest {
                 .run(context -> assertThat(
                                 context.getBean(ArgosyProperties.class).tls().insecure())
                         .isTrue());
+    }
+
+    @Test
+    void theTlsSwitchAppliesBesideKeysThatDoNotEnableTls() {
+        exported(Map.of("ARGOSY_TLS", "true", "ARGOSY_TLS_INSECURE", "false", "ARGOSY_TLS_CA", ""))
+                .run(context -> assertThat(
+                                context.getBean(ArgosyProperties.class).tls())
+                        .isEqualTo(new ArgosyProperties.Tls(true, null, false, null, null)));
+    }
+
+    private static Stream<String> variables(String prefix, Class<?> type) {
+        Stream<RecordComponent> nested = type.isRecord() ? Stream.of(type.getRecordComponents()) : Stream.empty();
+        return Stream.concat(
+                Stream.of(prefix),
+                nested.flatMap(
+                        each -> variables(prefix + "_" + each.getName().toUpperCase(Locale.ROOT), each.getType())));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", " ${UNDEFINED:}"})
+    void everyBlankOptionalSettingHasItsDefault(String blank) {
+        Map<String, Object> all = new HashMap<>();
+        variables("ARGOSY", ArgosyProperties.class).forEach(name -> all.put(name, blank));
+        ArgosyProperties defaults = new Binder(List.of()).bindOrCreate("argosy", ArgosyProperties.class);
+
+        exported(all)
+                .run(context -> assertThat(context.getBean(ArgosyProperties.class))
+                        .usingRecursiveComparison()
+                        .ignoringFields("endpoints")
+                        .isEqualTo(defaults));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "argosy.user=shop argosy.user-secret=, requires argosy.user-secret",
+        "argosy.endpoints=, argosy.endpoints is empty",
+        "argosy.namespace=${TEAM}, unresolved placeholder ${TEAM}"
+    })
+    void aMissingValueThatIsNeededStopsTheStart(String setting, String error) {
+        exported(Map.of())
+                .withPropertyValues(setting.split(" ", -1))
+                .run(context -> assertThat(context).getFailure().rootCause().hasMessageContaining(error));
+    }
+
+    @Test
+    void anEmptySectionHasTheDefaults() {
+        ArgosyProperties bound = new Binder(new MapConfigurationPropertySource(Map.of("argosy", "")))
+                .bindOrCreate(
+                        "argosy", Bindable.of(ArgosyProperties.class), new PropertiesBindHandler(BindHandler.DEFAULT));
+
+        assertThat(bound.listener().concurrency()).isEqualTo(16);
     }
 }

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.argosy.client.ArgosyClient;
+import io.argosy.client.Message;
 import io.argosy.client.PushConsumer;
+import io.argosy.client.ReceivedMessage;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -14,11 +16,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.BeanInitializationException;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.core.OverridingClassLoader;
 import org.springframework.core.env.StandardEnvironment;
+import org.springframework.messaging.MessageHeaders;
 import org.springframework.messaging.converter.SimpleMessageConverter;
+import org.springframework.messaging.handler.annotation.Header;
+import org.springframework.messaging.support.GenericMessage;
 import org.springframework.scheduling.annotation.Async;
 
 /** A method that cannot be a listener stops the start, and the text names it and says what to change. */
@@ -79,10 +85,29 @@ final class WrongListenersTest {
         void on(String body) {}
     }
 
+    static final class HeaderOnly {
+        @ArgosyListener(topic = "t", group = "g")
+        void on(@Header("country") String country) {}
+    }
+
+    static class Taking<T> {
+        @ArgosyListener(topic = "t", group = "g")
+        final void on(T value) {}
+    }
+
+    static class TakingText extends Taking<String> {}
+
     static List<Arguments> wrong() {
         return List.of(
                 arguments(new NoParameter(), "must take the message as its parameter"),
                 arguments(new TwoBodies(), "Only a ReceivedMessage may follow"),
+                arguments(new HeaderOnly(), "would receive the body"),
+                arguments(new Taking<MessageHeaders>() {}, "would receive the body"),
+                arguments(new Taking<Message>() {}, "is a message type"),
+                arguments(new Taking<Message.Builder>() {}, "is a message type"),
+                arguments(new Taking<GenericMessage<Shop.Item>>() {}, "is a message type"),
+                arguments(new Taking<List<? extends ReceivedMessage>>() {}, "is a message type"),
+                arguments(new Taking<ReceivedMessage[]>() {}, "is a message type"),
                 arguments(new Later(), "it returns CompletableFuture"),
                 arguments(new Asynchronous(), "acknowledged before the work is done"),
                 arguments(new OwnType(), "type Item needs one bean of org.springframework.messaging.converter"),
@@ -162,5 +187,12 @@ final class WrongListenersTest {
         beans.registerSingleton("xml", new SimpleMessageConverter());
 
         isRefused(new OwnType(), "there are json, xml: make one of them @Primary");
+    }
+
+    @Test
+    void aFinalMethodOfAProxiedBeanIsRejected() {
+        beans.registerSingleton("bean", new ProxyFactory(new TakingText()).getProxy());
+
+        assertThatThrownBy(this::search).hasMessageContaining("remove 'final'");
     }
 }

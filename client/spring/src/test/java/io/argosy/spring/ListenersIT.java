@@ -1,0 +1,213 @@
+package io.argosy.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.GroupOptions;
+import io.argosy.client.Message;
+import io.argosy.client.Producer;
+import io.argosy.client.ReceivedMessage;
+import io.argosy.client.SimpleConsumer;
+import io.argosy.client.TopicOptions;
+import io.argosy.test.ArgosyTest;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.autoconfigure.context.LifecycleAutoConfiguration;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Scope;
+import org.springframework.context.annotation.ScopedProxyMode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** How listeners are found, called and stopped, each in a small application of its own. */
+@ArgosyTest
+final class ListenersIT {
+
+    private static final Duration WAIT = Duration.ofSeconds(60);
+
+    private final Shop.Notes notes = new Shop.Notes();
+    private final ApplicationContextRunner application = new ApplicationContextRunner()
+            .withConfiguration(AutoConfigurations.of(ArgosyAutoConfiguration.class))
+            .withBean(Shop.Notes.class, () -> notes)
+            .withBean(JsonMapper.class, JsonMapper::shared)
+            .withPropertyValues("argosy.request-timeout=60s");
+
+    private void awaitNotes(Object... expected) {
+        await().atMost(WAIT).untilAsserted(() -> assertThat(notes.all).contains(expected));
+    }
+
+    private static void send(ApplicationContext context, String topic, Object payload) {
+        context.getBean(ArgosyTemplate.class).send(topic, payload);
+    }
+
+    abstract static class Handler<T> {
+        private final Shop.Notes notes;
+
+        Handler(Shop.Notes notes) {
+            this.notes = notes;
+        }
+
+        @ArgosyListener(topic = "generic", group = "generic")
+        void on(T value) {
+            notes.all.add(value);
+        }
+    }
+
+    @Test
+    void aGenericBaseClassReceivesTheTypeOfItsSubclass() {
+        application
+                .withBean(Handler.class, () -> new Handler<List<Shop.Item>>(notes) {})
+                .run(context -> {
+                    send(context, "generic", List.of(new Shop.Item("lamp", 1)));
+
+                    awaitNotes(List.of(new Shop.Item("lamp", 1)));
+                });
+    }
+
+    interface Service {
+        void on(String body);
+    }
+
+    @Scope(value = "prototype", proxyMode = ScopedProxyMode.INTERFACES)
+    record Scoped(Shop.Notes notes) implements Service {
+        @Override
+        @ArgosyListener(topic = "${topic}", group = "${topic}")
+        public void on(String body) {
+            notes.all.add(body);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"scoped", "advised"})
+    void aListenerBehindAnInterfaceProxyIsCalled(String topic) {
+        ApplicationContextRunner proxied = topic.equals("scoped")
+                ? application.withUserConfiguration(Scoped.class)
+                : application.withBean(Service.class, () -> (Service) new ProxyFactory(new Scoped(notes)).getProxy());
+        proxied.withPropertyValues("topic=" + topic).run(context -> {
+            send(context, topic, "lamp");
+
+            awaitNotes("lamp");
+        });
+    }
+
+    @Retention(RetentionPolicy.RUNTIME)
+    @ArgosyListener(topic = "north", group = "regions")
+    @interface North {}
+
+    @Retention(RetentionPolicy.RUNTIME)
+    @ArgosyListener(topic = "south", group = "regions")
+    @interface South {}
+
+    record Regions(Shop.Notes notes) {
+        @North
+        @South
+        void on(ReceivedMessage message) {
+            notes.all.add(message.topic());
+        }
+    }
+
+    @Test
+    void everyComposedAnnotationOfAMethodSubscribes() {
+        application.withBean(Regions.class).run(context -> {
+            send(context, "north", "lamp");
+            send(context, "south", "lamp");
+
+            awaitNotes("north", "south");
+        });
+    }
+
+    record Tagged(Shop.Notes notes) {
+        @ArgosyListener(topic = "tagged", group = "tagged", tags = "a")
+        void first(String body) {
+            notes.all.add("first " + body);
+        }
+
+        @ArgosyListener(topic = "tagged", group = "tagged", tags = "b")
+        void second(String body) {
+            notes.all.add("second " + body);
+        }
+    }
+
+    @Test
+    void listenersOfOneConsumerGroupEachReceiveTheirTag() {
+        application.withBean(Tagged.class).run(context -> {
+            ArgosyTemplate template = context.getBean(ArgosyTemplate.class);
+            for (String tag : List.of("a", "b")) {
+                context.getBean(Producer.class)
+                        .send(template.message("tagged", tag).tag(tag).build());
+            }
+
+            awaitNotes("first a", "second b");
+        });
+    }
+
+    @Test
+    void aRestartOfTheContextRespectsAutoStartup() {
+        application.withPropertyValues("argosy.listener.auto-startup=false").run(context -> {
+            context.restart();
+
+            assertThat(context.getBean(ArgosyListeners.class).isRunning()).isFalse();
+        });
+    }
+
+    /** Runs until it is interrupted. */
+    record Endless(Shop.Notes notes) {
+        @ArgosyListener(topic = "${topic}", group = "${topic}")
+        void on(String body) {
+            notes.all.add(body);
+            try {
+                // Shorter than the default close timeout, which therefore cannot cause the interrupt.
+                notes.all.add(new CountDownLatch(1).await(29, TimeUnit.SECONDS));
+            } catch (InterruptedException e) {
+                notes.all.add("interrupted");
+                throw new IllegalStateException(e);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"NORMAL, false", "FIFO, false", "NORMAL, true"})
+    void shutdownInterruptsACallBeforeBeansCloseAndUsesNoAttempt(
+            TopicOptions.Type type, boolean alreadyStopping, ArgosyClient client) {
+        String name = "endless-" + type + "-" + alreadyStopping;
+        client.admin().createTopic(name, new TopicOptions().type(type));
+        client.admin().createGroup(name, new GroupOptions().attempts(1));
+
+        application
+                .withConfiguration(AutoConfigurations.of(LifecycleAutoConfiguration.class))
+                .withBean(Endless.class)
+                .withPropertyValues("topic=" + name, "spring.lifecycle.timeout-per-shutdown-phase=200ms")
+                .run(context -> {
+                    Message.Builder job = context.getBean(ArgosyTemplate.class).message(name, "job");
+                    context.getBean(Producer.class)
+                            .send((type == TopicOptions.Type.FIFO ? job.messageGroup("key") : job).build());
+                    awaitNotes("job");
+                    if (alreadyStopping) {
+                        context.getBean(ArgosyListeners.class).stop(() -> {});
+                    }
+                    context.stop();
+                    assertThat(notes.all).contains("interrupted");
+                });
+
+        try (SimpleConsumer next = client.simpleConsumer(name).subscribe(name).build()) {
+            ReceivedMessage again = await().atMost(WAIT)
+                    .until(() -> next.receive(1, WAIT), got -> !got.isEmpty())
+                    .get(0);
+
+            assertThat(client.admin().deadLetters(name, 1)).isEmpty();
+            assertThatThrownBy(() -> MessageTypes.checkPayload(again)).hasMessageContaining("is a message type");
+        }
+    }
+}
