@@ -5,8 +5,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.Optional;
-import java.util.zip.GZIPInputStream;
 import java.util.zip.InflaterInputStream;
 import net.jpountz.lz4.LZ4FrameInputStream;
 
@@ -23,12 +21,6 @@ final class BodyDecompressor {
     private static final int CODEC_MASK = 7;
     private static final int LZ4 = 1;
     private static final int ZSTD = 2;
-
-    /**
-     * The maximum decompressed size of a message body that a gRPC client compressed. gRPC clients enforce their own
-     * size limit before they compress a body.
-     */
-    static final int INFLATED_BYTES_MAX = 16 << 20;
 
     private BodyDecompressor() {}
 
@@ -48,20 +40,6 @@ final class BodyDecompressor {
             return UnsafeByteOperations.unsafeWrap(in.readNBytes(bytesMax + 1));
         } catch (RuntimeException e) {
             throw new IOException(e.getMessage(), e); // The LZ4 library throws this for an invalid frame header.
-        }
-    }
-
-    /**
-     * Decompresses the gzip body of a message that a gRPC client sent.
-     *
-     * @param bytesMax the maximum size; the result has one more byte if the body is larger
-     * @return empty if the body is corrupt
-     */
-    static Optional<ByteString> gunzip(ByteString body, int bytesMax) {
-        try (InputStream in = new GZIPInputStream(body.newInput())) {
-            return Optional.of(UnsafeByteOperations.unsafeWrap(in.readNBytes(bytesMax + 1)));
-        } catch (IOException e) {
-            return Optional.empty(); // The body is corrupt, so the consumer gets it still compressed.
         }
     }
 }

@@ -6,6 +6,7 @@ import io.argosy.proto.v2.Message;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.server.listener.ClientListenerFactory;
 import io.argosy.server.remoting.RemotingRequest;
+import io.argosy.wire.protocol.MessageBodyDecoder;
 import java.util.Optional;
 
 /**
@@ -32,12 +33,9 @@ final class ResponseDecompressor {
      * its body is uncompressed, corrupt or too large.
      */
     static Message inflateOne(Message message) {
-        return message.getSystemProperties().getBodyEncoding() == Encoding.GZIP
-                ? BodyDecompressor.gunzip(message.getBody(), BodyDecompressor.INFLATED_BYTES_MAX)
-                        .filter(body -> body.size() <= BodyDecompressor.INFLATED_BYTES_MAX)
-                        .map(body -> message.toBuilder().setBody(body).build())
-                        .orElse(message)
-                : message;
+        return message.toBuilder()
+                .setBody(MessageBodyDecoder.decode(message, MessageBodyDecoder.BYTES_MAX))
+                .build();
     }
 
     /** Returns the decompressed message; empty if it does not fit in this response or the response memory is full. */
@@ -45,12 +43,12 @@ final class ResponseDecompressor {
         if (message.getSystemProperties().getBodyEncoding() != Encoding.GZIP) {
             return Optional.of(message);
         }
-        int left = bytes == 0 ? BodyDecompressor.INFLATED_BYTES_MAX : BYTES_MAX - bytes;
+        int left = bytes == 0 ? MessageBodyDecoder.BYTES_MAX : BYTES_MAX - bytes;
         if (left <= 0 || answers.isFull()) {
             return Optional.empty();
         }
-        Optional<ByteString> body = BodyDecompressor.gunzip(message.getBody(), left);
-        if (body.isEmpty() || body.get().size() > BodyDecompressor.INFLATED_BYTES_MAX) {
+        Optional<ByteString> body = MessageBodyDecoder.inflate(message.getBody(), left);
+        if (body.isEmpty() || body.get().size() > MessageBodyDecoder.BYTES_MAX) {
             return Optional.of(message); // The body is corrupt or too large, so it is delivered still compressed.
         }
         int size = body.get().size();
