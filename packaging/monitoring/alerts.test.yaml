@@ -708,3 +708,43 @@ tests:
         exp_alerts:
           - exp_labels: {job: argosy, severity: critical}
             exp_annotations: {summary: "A broker group rejects all clients because of a hand-over or take-over"}
+  - name: "ArgosyRetriesPending: repeated failures, also across a failover, but not messages that fail once"
+    interval: 1m
+    input_series:
+      - series: 'argosy_raft_leader{job="argosy",instance="a:1"}'
+        values: 1x17 0x20
+      - series: 'argosy_raft_leader{job="argosy",instance="b:1"}'
+        values: 0x17 1x20
+      - series: 'argosy_group_pending_retries{job="argosy",instance="a:1",group="billing"}'
+        values: 0 20x30
+      - series: 'argosy_group_retries_total{job="argosy",instance="a:1",group="billing"}'
+        values: 0 40 60x1 80x2 100x3 120x4 140x15
+      - series: 'argosy_group_pending_retries{job="argosy",instance="b:1",group="billing"}'
+        values: 0 20x21 0x8
+      - series: 'argosy_group_retries_total{job="argosy",instance="b:1",group="billing"}'
+        values: 0 40 60x1 80x2 100x3 120x4 140x5 160x9
+      - series: 'argosy_group_pending_retries{job="argosy",instance="a:1",group="busy"}'
+        values: 150x30
+      - series: 'argosy_group_retries_total{job="argosy",instance="a:1",group="busy"}'
+        values: 0+600x30
+      - series: 'argosy_group_pending_retries{job="argosy",instance="a:1",group="idle"}'
+        values: 0x30
+      - series: 'argosy_group_retries_total{job="argosy",instance="a:1",group="idle"}'
+        values: 0x30
+    alert_rule_test:
+      - alertname: ArgosyRetriesPending
+        eval_time: 14m
+        exp_alerts: []
+      - alertname: ArgosyRetriesPending
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {job: argosy, group: billing, severity: warning}
+            exp_annotations: {summary: "Consumer group billing has had 20 or more pending retries for ten minutes"}
+      - alertname: ArgosyRetriesPending
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {job: argosy, group: billing, severity: warning}
+            exp_annotations: {summary: "Consumer group billing has had 20 or more pending retries for ten minutes"}
+      - alertname: ArgosyRetriesPending
+        eval_time: 24m
+        exp_alerts: []

@@ -215,6 +215,17 @@ groups:
           severity: warning
         annotations:
           summary: "All messages that consumer group {{ $labels.group }} receives from {{ $labels.topic }} fail, so it is backing off. Nothing is lost within the retention period; see argosy topic alter --retention. For poison messages, see argosy dlq move and argosy group alter --if-all-fail go-on"
+      - alert: ArgosyRetriesPending
+        # Messages that fail on remoting consumers do not count as lag. The threshold is the average wait for a retry, in
+        # seconds: a first retry waits 10 seconds, so messages that fail only once do not reach it.
+        expr: >-
+          max without (instance) (min_over_time(argosy_group_pending_retries[10m]) > 60 * rate(argosy_group_retries_total[10m])
+          and on (job, instance) argosy_raft_leader == 1)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Consumer group {{ $labels.group }} has had {{ $value }} or more pending retries for ten minutes"
       - alert: ArgosyFilterRefused
         expr: max without (instance) (argosy_group_filter_refused and on (job, instance) argosy_raft_leader == 1) == 1
         for: 1m

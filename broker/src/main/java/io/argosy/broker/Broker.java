@@ -14,6 +14,7 @@ import io.argosy.broker.protocol.registration.BrokerGroupRouteCache;
 import io.argosy.broker.protocol.registration.NameServerRegistrar;
 import io.argosy.broker.protocol.rocketmq.ProducerRpcMethods;
 import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.RetryCounts;
 import io.argosy.broker.state.backup.BackupState;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.queue.StoredMessageCounters;
@@ -176,6 +177,7 @@ public final class Broker implements AutoCloseable {
                                 .mapToLong(queueId -> state.queues().maxOffset(letters.topicId(), queueId))
                                 .sum())
                         .orElse(0L),
+                (group, queues) -> RetryCounts.of(state, group, queues),
                 layer.clients()::groupsWithInvalidFilter,
                 (group, topicId) -> layer.consuming().backoff(group, topicId).isPresent(),
                 replica.ground.clock)));

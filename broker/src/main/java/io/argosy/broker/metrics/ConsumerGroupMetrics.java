@@ -1,6 +1,7 @@
 package io.argosy.broker.metrics;
 
 import io.argosy.broker.leader.retention.UnreadDeletionMonitor.Loss;
+import io.argosy.broker.state.RetryCounts;
 import io.argosy.broker.state.group.ConsumerGroupViews;
 import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
@@ -14,8 +15,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
@@ -42,9 +45,11 @@ public final class ConsumerGroupMetrics {
     private final MultiGauge inFlight;
     private final MultiGauge allFail;
     private final MultiGauge paused;
+    private final MultiGauge pendingRetries;
     private final MultiGauge filterRejected;
     private final TaggedCounterFamily deletedUnread;
     private final TaggedCounterFamily deadLetters;
+    private final TaggedCounterFamily retries;
     private final AtomicInteger leftOut = new AtomicInteger();
 
     /**
@@ -53,6 +58,7 @@ public final class ConsumerGroupMetrics {
      * @param losses the counts of messages that were deleted unread, largest first; reported even for groups that the
      *     limit on the number of metrics leaves out
      * @param deadLetters returns the total number of a group's dead-letter messages
+     * @param retries returns the counts of a group's retry topic, given its name and progress; empty if unknown
      * @param rejected the groups in which a consumer's filter was rejected; they may have no stored state yet
      * @param waits tests, by group name and topic ID, whether the group is backing off because all messages fail
      */
@@ -62,6 +68,7 @@ public final class ConsumerGroupMetrics {
             TopicProgress.StoreTimes storeTimes,
             Supplier<List<Loss>> losses,
             ToLongFunction<String> deadLetters,
+            BiFunction<String, List<QueueView>, Optional<RetryCounts>> retries,
             Supplier<Set<String>> rejected,
             BiPredicate<String, Integer> waits,
             InstantSource clock) {}
@@ -104,6 +111,15 @@ public final class ConsumerGroupMetrics {
                 "argosy.group.dead.letters",
                 "Messages moved to the dead-letter queue of the consumer group",
                 (before, now) -> now);
+        this.pendingRetries = MultiGauge.builder("argosy.group.pending.retries")
+                .description(
+                        "Messages that failed on remoting consumers and wait for a retry, whether it is due or not")
+                .register(registry);
+        this.retries = new TaggedCounterFamily(
+                registry,
+                "argosy.group.retries",
+                "Retries for remoting consumers that have become due",
+                (before, now) -> now);
         Gauge.builder("argosy.group.omitted", leftOut, AtomicInteger::get)
                 .description("Consumer groups without metrics of their own, because there are more than 10,000 pairs of"
                         + " group and topic")
@@ -122,6 +138,8 @@ public final class ConsumerGroupMetrics {
         List<MultiGauge.Row<?>> inFlights = new ArrayList<>();
         List<MultiGauge.Row<?>> waiting = new ArrayList<>();
         List<MultiGauge.Row<?>> pauses = new ArrayList<>();
+        List<MultiGauge.Row<?>> pending = new ArrayList<>();
+        Map<Tags, Long> enqueuedRetries = new HashMap<>();
         Map<Tags, Long> losses = new HashMap<>();
         Map<Tags, Long> letters = new HashMap<>();
         long nowMillis = sources.clock.millis();
@@ -139,6 +157,10 @@ public final class ConsumerGroupMetrics {
             letters.put(group, sources.deadLetters.applyAsLong(name));
             List<QueueView> queues =
                     sources.groups.group(name).map(GroupView::queues).orElse(List.of());
+            sources.retries.apply(name, queues).ifPresent(counts -> {
+                pending.add(MultiGauge.Row.of(group, counts.pending()));
+                enqueuedRetries.put(group, counts.enqueued());
+            });
             for (TopicProgress progress : TopicProgress.of(queues, sources.storeTimes)) {
                 Tags tags = pair(name, sources.topicName.apply(progress.topicId()));
                 long oldestMillis = progress.oldestMillis().orElse(nowMillis);
@@ -165,6 +187,8 @@ public final class ConsumerGroupMetrics {
         filterRejected.register(rejections(names.subList(0, told)), true);
         deletedUnread.update(losses);
         deadLetters.update(letters);
+        pendingRetries.register(pending, true);
+        retries.update(enqueuedRetries);
     }
 
     private List<MultiGauge.Row<?>> rejections(List<String> told) {

@@ -4,6 +4,7 @@ import static io.argosy.broker.BrokerFixtures.topicView;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.leader.retention.UnreadDeletionMonitor.Loss;
+import io.argosy.broker.state.RetryCounts;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
 import io.argosy.broker.state.command.RetainedFilter;
@@ -82,6 +83,8 @@ final class ConsumerGroupMetricsTest {
                     (topic, queue, offset) -> OptionalLong.of(1_000),
                     () -> List.of(new Loss("zzz", topicView("orders", 1, 1, Duration.ofHours(1)), 9)),
                     group -> letters.getOrDefault(group, 0L),
+                    (group, queues) ->
+                            group.equals("billing") ? Optional.of(new RetryCounts(20, 3, 50)) : Optional.empty(),
                     () -> Set.of("new"),
                     (group, topicId) -> group.equals("down"),
                     () -> Instant.ofEpochMilli(4_000)));
@@ -99,6 +102,18 @@ final class ConsumerGroupMetricsTest {
                 .isEqualTo(7);
         assertThat(registry.get("argosy.group.lag.seconds").gauge().value()).isEqualTo(3);
         assertThat(registry.get("argosy.group.omitted").gauge().value()).isZero();
+    }
+
+    @Test
+    void retriesAreExportedOnlyIfTheyAreKnown() {
+        names.addAll(List.of("billing", "unknown"));
+
+        metrics.update();
+
+        assertThat(registry.get("argosy.group.pending.retries").gauges())
+                .extracting(gauge -> gauge.getId().getTag("group") + " " + gauge.value())
+                .containsExactly("billing 23.0");
+        assertThat(total("argosy.group.retries", "group", "billing")).isEqualTo(50);
     }
 
     @Test

@@ -97,6 +97,7 @@ final class HealthIssueCoverageTest {
             entry("LETTERS", "letters"),
             entry("FAILURE", "fails"),
             entry("FAILING", "fails"),
+            entry("PENDING_RETRIES", "retries"),
             entry("ABSENT_FILTER", "filtered"),
             entry("LEFT_TOPIC", "left"),
             entry("STAYS", "stays"),

@@ -41,6 +41,7 @@ import io.argosy.proto.v1.MemberInfo;
 import io.argosy.proto.v1.NameServerInfo;
 import io.argosy.proto.v1.PausedGroup;
 import io.argosy.proto.v1.PeerProgress;
+import io.argosy.proto.v1.PendingRetries;
 import io.argosy.proto.v1.RefusedFilter;
 import io.argosy.proto.v1.ReplicaView;
 import io.argosy.proto.v1.TopicFigures;
@@ -425,6 +426,7 @@ public final class UnhealthyCluster implements AutoCloseable {
                                 .toList()),
                 well("paused"),
                 well("refused").addRefusedFilters(RefusedFilter.newBuilder().setClientId("c")),
+                well("retries").setPendingRetries(PendingRetries.newBuilder().setWaiting(20)),
                 late("shrinks", 1_000_000_000 - moved).setDone(moved),
                 late("stands", 5),
                 late("stays", 5).setDone(moved),

@@ -7,6 +7,7 @@ import io.argosy.admin.health.AlertThreshold;
 import io.argosy.admin.health.ConsumerGroupHealth;
 import io.argosy.admin.health.DeadLetterTotals;
 import io.argosy.admin.health.GroupMeasurements;
+import io.argosy.admin.health.RetryBacklog;
 import io.argosy.admin.query.TopicUsage;
 import io.argosy.console.CachedClusterSnapshot.GroupSummary;
 import io.argosy.console.CachedClusterSnapshot.TopicSummary;
@@ -127,9 +128,13 @@ final class PagedListJson {
                     // Show 0 messages in flight if no consumer is connected, because those messages are only waiting
                     // for redelivery.
                     .put("inFlight", seen.clients() == 0 ? 0 : seen.unread().inFlight())
+                    .put(
+                            "pendingRetries",
+                            seen.retries().map(RetryBacklog::messages).orElse(null))
                     .put("clients", seen.clients());
         } else {
-            List.of("lag", "lagSeconds", "inFlight", "clients").forEach(node::putNull);
+            List.of("lag", "lagSeconds", "inFlight", "pendingRetries", "clients")
+                    .forEach(node::putNull);
         }
         put(node, "deadLetters", group.letters());
         put(node, "taking", facts.taking());

@@ -52,6 +52,16 @@ final class GroupPageTest {
         assertThat(figures.path("lag").asLong()).isEqualTo(773);
     }
 
+    @Test
+    void pendingRetriesAppearInTheFiguresAndTheDiagnosis() {
+        watcher.poll();
+
+        JsonNode page = page(watcher.snapshot());
+
+        assertThat(page.at("/figures/pendingRetries").asLong()).isEqualTo(20);
+        assertThat(page.path("reasons").findValuesAsText("code")).contains("PENDING_RETRIES");
+    }
+
     private JsonNode page(CachedClusterSnapshot snapshot) {
         try (BackgroundChangeRunner jobs = new BackgroundChangeRunner(Duration.ofSeconds(1))) {
             return new ConsoleApiHandler(
@@ -64,7 +74,7 @@ final class GroupPageTest {
     private ClusterChangeRunner.ChangeOutput answer(List<String> words, boolean json) {
         String groups = """
                 {"items": [{"name": "billing", "brokerGroup": "g1", "lag": %s, "lagSeconds": 90, "done": 10,
-                  "inFlight": 700, "clients": %s, "topics": ["orders"]}]}
+                  "inFlight": 700, "pendingRetries": 20, "clients": %s, "topics": ["orders"]}]}
                 """.formatted(lag, clients);
         return new ClusterChangeRunner.ChangeOutput(0, words.equals(List.of("group", "list")) ? groups : "{}", "");
     }

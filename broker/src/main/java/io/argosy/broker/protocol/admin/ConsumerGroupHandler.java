@@ -137,6 +137,9 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
                 .addAllConflicts(remoting.conflicts(request.getName()))
                 .setCanComeBack(call.canBeUndone());
         mode.ifPresent(response::setRemotingMode);
+        new TopicAndGroupStatistics(parts)
+                .pendingRetries(request.getName(), found.get().queues())
+                .ifPresent(response::setPendingRetries);
         MessageRedactionPolicy rights = new MessageRedactionPolicy(AdminCaller.current(), parts.topics());
         CompletableFuture<List<FailingMessage>> failing = new FailingMessageReporter(
                         parts.consuming().queueMessages(), this::topicName, rights)

@@ -2,12 +2,14 @@ package io.argosy.broker.protocol.admin;
 
 import io.argosy.broker.leader.leases.FailingConsumerBackoff.BackoffStatus;
 import io.argosy.broker.leader.session.GroupSubscriptions;
+import io.argosy.broker.state.RetryCounts;
 import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
 import io.argosy.broker.state.group.TopicProgress;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.GroupFigures;
 import io.argosy.proto.v1.GroupTopicFigures;
+import io.argosy.proto.v1.PendingRetries;
 import io.argosy.proto.v1.RefusedFilter;
 import io.argosy.proto.v1.TopicFigures;
 import io.argosy.wire.name.ResourceNames;
@@ -69,6 +71,7 @@ record TopicAndGroupStatistics(AdminDependencies parts) {
         if (reading.filter(GroupSubscriptions::hasInvalidFilter).isPresent()) {
             figures.addAllRefusedFilters(rejectedFilters(name));
         }
+        pendingRetries(name, queues).ifPresent(figures::setPendingRetries);
         return figures.setLag(lag)
                 .addAllConflicts(parts.leading().remotingGroups().conflicts(name))
                 .setInFlight(inFlight)
@@ -88,7 +91,7 @@ record TopicAndGroupStatistics(AdminDependencies parts) {
                 .setOldestUnreadMillis(progress.oldestMillis().orElse(0))
                 .setInFlight(progress.inFlight())
                 .setSubscribed(
-                        reading.filter(read -> read.mayRead(topic.name())).isPresent())
+                        reading.filter(read -> read.mayRead(topic.name())).isPresent() || readsRetries(group, topic))
                 .setAllFailSinceMillis(waiting.map(BackoffStatus::sinceMillis).orElse(0L))
                 .setAllFailRefused(waiting.filter(BackoffStatus::rejected).isPresent())
                 .setDone(progress.done())
@@ -97,6 +100,24 @@ record TopicAndGroupStatistics(AdminDependencies parts) {
                 .setAbsentFilters(
                         progress.lag() > progress.inFlight() ? parts.consuming().countAbsentFilters(group, topic) : 0)
                 .build();
+    }
+
+    /** Returns whether the topic is the retry topic of connected push consumers, whose recorded subscriptions omit it. */
+    private boolean readsRetries(String group, TopicView topic) {
+        return topic.name().equals(ResourceNames.RETRY_PREFIX + group)
+                && parts.leading()
+                        .remotingGroups()
+                        .mode(group)
+                        .filter(mode -> !mode.getPulling() && !mode.getBroadcasting())
+                        .isPresent();
+    }
+
+    Optional<PendingRetries> pendingRetries(String group, List<QueueView> queues) {
+        return RetryCounts.of(parts.state(), group, queues)
+                .map(counts -> PendingRetries.newBuilder()
+                        .setWaiting(counts.waiting())
+                        .setDue(counts.due())
+                        .build());
     }
 
     List<RefusedFilter> rejectedFilters(String group) {

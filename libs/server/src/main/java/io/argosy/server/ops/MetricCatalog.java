@@ -183,6 +183,11 @@ public final class MetricCatalog {
                             + " (leader only)",
                     "group",
                     "topic"),
+            gauge(
+                    "argosy_group_pending_retries",
+                    "Messages that failed on remoting consumers and wait for a retry, whether it is due or not",
+                    "group"),
+            counter("argosy_group_retries_total", "Retries for remoting consumers that have become due", "group"),
             gauge("argosy_group_paused", "1 while the consumer group is paused", "group"),
             gauge(
                     "argosy_group_filter_refused",

@@ -6,6 +6,7 @@ import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.change.ConfigureGroup;
 import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.admin.health.ConsumerConflictIssues;
+import io.argosy.admin.health.RetryBacklog;
 import io.argosy.admin.query.DescribeGroup;
 import io.argosy.cli.basics.ParentCommand;
 import io.argosy.cli.connection.MultiBrokerGroupCommand;
@@ -105,6 +106,10 @@ public final class ConsumerGroupCommand extends ParentCommand {
             if (group.broadcasting()) {
                 notes.add("broadcasting consumers store their own offsets, so the broker cannot show their lag");
             }
+            group.retries()
+                    .filter(RetryBacklog::hasMessages)
+                    .ifPresent(retries -> notes.add("pending retries of remoting consumers: " + retries.messages()
+                            + ", due now: " + retries.due()));
             group.failures().forEach(failure -> notes.add(failureNote(failure.counted())));
             return notes;
         }

@@ -39,6 +39,8 @@ import picocli.CommandLine.Option;
         description = {
             "Lists all consumer groups and their lag.",
             "A consumer group that reads from several broker groups has one row for each broker group.",
+            "RETRIES counts the messages that failed on remoting consumers and wait for a retry. They are not part of"
+                    + " the lag before they are due.",
             "The table omits the internal %%REDRIVE%% consumer groups, which track the progress of"
                     + " dead-letter redrives. The other output formats include these consumer groups.",
             "If a consumer group has no connected clients, the table shows 0 messages in flight. In"

@@ -215,6 +215,27 @@ final class RemotingSetupTest {
     }
 
     @Test
+    void pendingRetriesCountForTheirConsumerGroup() throws Exception {
+        String topic = "%RETRY%failing";
+        RemotingSocket client = consumer(
+                "a", "failing", "\"consumeType\":\"CONSUME_PASSIVELY\",", tags("events", "*"), tags(topic, "*"));
+        ok(client.request(COMMIT, queue("failing", "events", "commitOffset", "2"), ""));
+        send(client, topic, "DELAY\u000118\u0002KEYS\u0001order-7\u0002", "waiting");
+        send(client, topic, "", "due");
+        send(client, topic, "", "due");
+
+        assertDiagnosis("failing", "PENDING_RETRIES", CliExitCodes.OK, "remoting consumers: 3, due now: 2");
+        assertThat(run("group", "list").out()).contains("RETRIES");
+        assertThat(run("timer", "list", topic, "-o", "json").out()).contains("order-7");
+
+        ok(client.request(COMMIT, queue("failing", topic, "commitOffset", "1"), ""));
+
+        assertThat(run("group", "explain", "failing", "--for=1ms").out())
+                .contains("2 messages failed", "(1 due now)")
+                .doesNotContain("group forget");
+    }
+
+    @Test
     void overlappingSubscriptionsAreDiagnosed() throws Exception {
         consumer("a", "overlapping", "", tags("events", "bill"));
         consumer("b", "overlapping", "", tags("events", "bill || parcel"), tags("refunds", "*"));

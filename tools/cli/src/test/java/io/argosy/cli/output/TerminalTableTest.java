@@ -71,6 +71,7 @@ final class TerminalTableTest {
             "ATTEMPTS",
             "LETTERS",
             "DEAD LETTERS",
+            "RETRIES",
             "TAKEN/S",
             "ARRIVING/S",
             "CLIENTS",

@@ -28,6 +28,7 @@ import java.util.stream.Collectors;
  * @param leftTopics the topics with lag to which no connected consumer subscribes; empty if there are no consumers
  * @param allFail the topics whose delivery is throttled because every delivery fails; empty if there are no consumers
  * @param failing the number of messages being retried, by topic
+ * @param retries the pending retries of remoting consumers, from all topics; empty if unknown
  * @param withoutFilter the number of undelivered messages in each topic where some filter is used only by offline
  *     consumers
  * @param conflicts the conflicting subscriptions or client IDs among consumers that use RocketMQ's remoting protocol
@@ -41,6 +42,7 @@ public record AggregatedGroupStats(
         Map<String, Backlog> leftTopics,
         Map<String, FailureBackoff> allFail,
         Map<String, Long> failing,
+        Optional<RetryBacklog> retries,
         Map<String, Long> withoutFilter,
         int clients,
         List<RefusedFilter> refusedFilters,
@@ -179,6 +181,10 @@ public record AggregatedGroupStats(
                 left,
                 allFail,
                 failing,
+                RetryBacklog.sum(
+                        rows.stream().map(GroupStatsSample::figures).toList(),
+                        GroupFigures::hasPendingRetries,
+                        GroupFigures::getPendingRetries),
                 withoutFilter,
                 clients,
                 all(rows, GroupFigures::getRefusedFiltersList).stream()

@@ -31,6 +31,8 @@ public enum AlertThreshold {
     BACKUP_LAG_SECONDS(300, "ArgosyBackupLags"),
     STANDBY_LAG_SECONDS(300, "ArgosyStandbyLags"),
     OVERDUE_SECONDS(60, "ArgosyDelayedMessagesLate"),
+    /** The average wait for a retry at which the alert fires. The built-in health checks report every pending retry. */
+    RETRY_WAIT_SECONDS(60, "ArgosyRetriesPending"),
     /**
      * The age in seconds of a consumer group's oldest unread message at which the Prometheus alert fires. The
      * {@code --late} option overrides it. The built-in health checks report lag much earlier.

@@ -114,7 +114,8 @@ public enum ConsumerGroupHealth {
                 .anyMatch(issue -> issue.kind().level() == HealthIssueKind.Severity.WRONG)) {
             return CONFLICT;
         }
-        if (!seen.failing().isEmpty()) {
+        if (!seen.failing().isEmpty()
+                || seen.retries().filter(RetryBacklog::hasMessages).isPresent()) {
             return FAILING;
         }
         if (!seen.withoutFilter().isEmpty()) {

@@ -17,6 +17,7 @@ import io.argosy.proto.v1.FailingMessage;
 import io.argosy.proto.v1.GroupFailure;
 import io.argosy.proto.v1.PausedGroup;
 import io.argosy.proto.v1.RefusedFilter;
+import io.argosy.wire.name.ResourceNames;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -101,6 +102,10 @@ public final class ConsumerGroupHealthRules {
         if (facts.described().stream().allMatch(group -> group.getFailuresCount() + group.getFailingCount() == 0)) {
             seen.failing().forEach((topic, messages) -> issues.add(failing(topic, messages)));
         }
+        seen.retries()
+                .filter(RetryBacklog::hasMessages)
+                .map(this::pendingRetries)
+                .ifPresent(issues::add);
         described(DescribeGroupResponse::getAbsentFiltersList)
                 .filter(filter -> filter.getMessages() > 0 || filter.getMore())
                 .forEach(filter -> issues.add(absent(filter)));
@@ -321,6 +326,21 @@ public final class ConsumerGroupHealthRules {
                         .put("client", filter.getClientId())
                         .put("topic", filter.getTopic())
                         .put("expression", filter.getExpression()));
+    }
+
+    private HealthIssue pendingRetries(RetryBacklog retries) {
+        String topic = ResourceNames.RETRY_PREFIX + facts.name();
+        return issue(
+                HealthIssueKind.PENDING_RETRIES,
+                count(retries.messages(), "message") + " failed on remoting consumers and "
+                        + (retries.messages() == 1 ? "is" : "are") + " waiting for a retry (" + number(retries.due())
+                        + " due now).",
+                "Check the application logs. Only remoting push consumers receive these retries."
+                        + " To list the retries that are not due yet: argosy timer list " + last(topic),
+                figures()
+                        .put("topic", topic)
+                        .put("messages", retries.messages())
+                        .put("due", retries.due()));
     }
 
     private HealthIssue failure(GroupFailure counted) {

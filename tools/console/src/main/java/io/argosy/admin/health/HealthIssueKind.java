@@ -51,6 +51,7 @@ public enum HealthIssueKind {
     LETTERS(Severity.LATE, ConsolePage.DEAD, ExitCodeEffect.NOTES, "ArgosyNewDeadLetters"),
     FAILURE(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
     FAILING(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
+    PENDING_RETRIES(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyRetriesPending"),
     ABSENT_FILTER(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
     LEFT_TOPIC(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
     DISJOINT_SUBSCRIPTIONS(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES),

@@ -9,6 +9,7 @@ import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.OutputFields;
 import io.argosy.admin.health.AggregatedGroupStats;
 import io.argosy.admin.health.ConsumerGroupHealthRules;
+import io.argosy.admin.health.RetryBacklog;
 import io.argosy.proto.v1.AbsentFilter;
 import io.argosy.proto.v1.DescribeGroupResponse;
 import io.argosy.proto.v1.FailingMessage;
@@ -21,6 +22,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -139,6 +141,13 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
             return queues().stream().mapToLong(row -> row.queue.getLag()).sum();
         }
 
+        public Optional<RetryBacklog> retries() {
+            return RetryBacklog.sum(
+                    parts,
+                    part -> part.answer().hasPendingRetries(),
+                    part -> part.answer().getPendingRetries());
+        }
+
         public List<FailingMessageRow> failing() {
             return BrokerGroupFanOut.rows(parts, DescribeGroupResponse::getFailingList, FailingMessageRow::new);
         }
@@ -201,6 +210,9 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
                     JsonDocuments.object().put("name", name).put("brokerGroup", BrokerGroupFanOut.names(parts));
             body.set("queues", PROGRESS.array(queues()));
             body.put("lag", lag());
+            retries()
+                    .ifPresent(retries ->
+                            body.put("pendingRetries", retries.messages()).put("dueRetries", retries.due()));
             body.set("failing", FAILING.array(failing()));
             body.set("failures", FAILURES.array(failures()));
             body.set("filters", FILTERS.array(all(DescribeGroupResponse::getFiltersList)));

@@ -9,10 +9,12 @@ import io.argosy.admin.format.OutputFields;
 import io.argosy.admin.health.GroupStatsSample;
 import io.argosy.admin.health.GroupStatsSample.Rate;
 import io.argosy.admin.health.GroupStatsSample.TopicLag;
+import io.argosy.admin.health.RetryBacklog;
 import io.argosy.proto.v1.GroupFigures;
 import io.argosy.proto.v1.PausedGroup;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -57,6 +59,8 @@ public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSa
                     "IN FLIGHT",
                     row -> figure(row, known -> known.getClients() == 0 ? 0 : known.getInFlight()),
                     ColumnLayout.SPARSE.leftOut(4))
+            .json("pendingRetries", row -> retries(row).map(RetryBacklog::messages))
+            .json("dueRetries", row -> retries(row).map(RetryBacklog::due))
             .json("done", row -> figure(row, GroupFigures::getDone))
             .json("deletedUnread", row -> figure(row, GroupFigures::getDeletedUnread))
             .both("CLIENTS", "clients", row -> figure(row, GroupFigures::getClients), ColumnLayout.SPARSE.leftOut(6))
@@ -86,6 +90,10 @@ public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSa
                     row -> row.rate().map(Rate::arriving),
                     ColumnLayout.SPARSE.at(5).leftOut(7))
             .column(
+                    "RETRIES",
+                    row -> retries(row).filter(RetryBacklog::hasMessages).map(RetryBacklog::messages),
+                    ColumnLayout.SPARSE.leftOut(11))
+            .column(
                     "ALL FAIL SINCE",
                     row -> row.byTopic().stream()
                             .flatMap(topic -> topic.allFailSince().stream())
@@ -109,6 +117,11 @@ public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSa
                 "ConsumerGroup",
                 each.list(admin, where -> admin.at(where).groups("", true), GroupStatsSample::new),
                 FIELDS);
+    }
+
+    private static Optional<RetryBacklog> retries(GroupStatsSample row) {
+        return RetryBacklog.sum(
+                List.of(row.figures()), GroupFigures::hasPendingRetries, GroupFigures::getPendingRetries);
     }
 
     private static <V> Optional<V> figure(GroupStatsSample row, Function<GroupFigures, V> figure) {

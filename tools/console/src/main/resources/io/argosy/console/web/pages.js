@@ -26,7 +26,8 @@ const groupColumns = [
   { en: 'Consumer group', zh: '消费组', wide: true }, { en: 'State', zh: '状态' }, { en: 'Lag', zh: '堆积', num: true }, { en: 'Oldest message', zh: '最早的消息', num: true, less: true },
   { en: 'Produced/s', zh: '生产/秒', num: true, less: true }, { en: 'Acked/s', zh: '确认/秒', num: true, less: true }, { en: 'Caught up at', zh: '追平时间', num: true }, { en: 'Consumers', zh: '消费者', num: true, less: true }, { en: 'Dead letters', zh: '死信', num: true, less: true },
 ];
-const groupRow = g => [name(g.name, link('groups', g.name)), states[g.state](), n(g.lag), !g.lagSeconds || g.lagSeconds < 1 ? '–' : duration(g.lagSeconds), rate(g.arriving), rate(g.taking), catchUpTime(g), n(g.clients), g.deadLetters ? h('a', { href: link('dead', g.name) }, n(g.deadLetters)) : '–'];
+const retriesNote = g => g.pendingRetries > 0 && h('small.below', {}, L(`Pending retries: ${n(g.pendingRetries)}`, `等待重试：${n(g.pendingRetries)}`));
+const groupRow = g => [name(g.name, link('groups', g.name)), [states[g.state](), retriesNote(g)], n(g.lag), !g.lagSeconds || g.lagSeconds < 1 ? '–' : duration(g.lagSeconds), rate(g.arriving), rate(g.taking), catchUpTime(g), n(g.clients), g.deadLetters ? h('a', { href: link('dead', g.name) }, n(g.deadLetters)) : '–'];
 const pick = (list, places) => places.map(i => list[i]);
 
 // ---------------------------------------------------------------- overview
@@ -224,6 +225,7 @@ const groupPage = (resource, query) => page('groups/' + encodeURIComponent(resou
       h('div.segments', { role: 'group', 'aria-label': L('Time range', '时间范围') }, [2, 24].map(each => h('a', { href: link('groups', resource, { hours: each }), 'aria-current': each === hours ? 'true' : null }, L(`${each} h`, `${each} 小时`))))),
       lagChart(a.past, a.stepMillis, future, ['GROWS', 'STANDS', 'NO_CONSUMER'].includes(f.state), L(`Current lag: ${n(f.lag)}`, `当前堆积 ${n(f.lag)} 条`))),
     figures([[L('Produced/s', '生产/秒'), rate(f.arriving)], [L('Acked/s', '确认/秒'), rate(f.taking), f.taking > 0 && f.clients > 1 ? L(`${rate(f.taking / f.clients)} per consumer`, `每个消费者 ${rate(f.taking / f.clients)}`) : null], [L('Oldest message', '最早的消息'), !f.lagSeconds || f.lagSeconds < 1 ? '–' : duration(f.lagSeconds), f.lateInSeconds > 0 ? L(`will reach ${duration(f.lateSeconds)} at ${clock(now + f.lateInSeconds * 1000)}`, `${clock(now + f.lateInSeconds * 1000)} 将达到 ${duration(f.lateSeconds)}`) : null], [L('In flight', '处理中'), n(f.inFlight)],
+      f.pendingRetries > 0 && [L('Pending retries', '等待重试'), n(f.pendingRetries), L('of remoting consumers', '来自 Remoting 消费者')],
       [L('Dead letters', '死信'), f.deadLetters ? h('a', { href: link('dead', resource) }, n(f.deadLetters)) : n(f.deadLetters), L(`up to ${d.attempts} delivery ${one(d.attempts, 'attempt', 'attempts')}`, `每条最多投递 ${d.attempts} 次`)]]),
     section(L('Consumers', '消费者'), 5, d.clients.length ? table([{ en: 'Client', zh: '客户端', wide: true }, { en: 'Delivered/s', zh: '投递/秒', num: true }], d.clients.slice(0, 12).map(c => [name(c, link('clients', '', { find: c })), rate(a.members?.[c])]), L('Consumers', '消费者')) : h('p', {}, f.state === 'UNKNOWN' ? L('Unknown.', '未知。') : L('No consumers are connected.', '没有。')),
       d.clients.length > 0 && h('p.small', {}, L('Deliveries include prefetched and retried messages, so they can exceed Acked/s.', '投递数包括预取和重试的消息，因此可能高于确认数。')),

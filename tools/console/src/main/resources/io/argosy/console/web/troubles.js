@@ -59,6 +59,7 @@ const words = {
   FAILURE: ['Messages are failing in {t}', '{t} 的消息处理失败', t => [`${t.topic} 有${t.more ? '至少' : ''} ${n(t.messages)} 条消息失败：${t.failure}`, '请排除原因：最后一次投递失败后，消息会成为死信。']],
   FAILING: ['Messages are failing in {t}', '{t} 有消息反复失败', t => t.attempts === undefined ? [`${t.topic} 有 ${n(t.messages)} 条消息处理失败，正在重试。`, `${argosy('group', 'explain', ...positional(t.thing))} 会给出消息和原因。`]
     : [`${t.topic} 的${t.key ? `消息 ${t.key} ` : '一条消息'}已失败 ${n(t.attempts)} 次：队列 ${t.queueId}，位点 ${t.offset}。`, `在有序主题中，同一消息组的后续消息都在等待它。如果其他消息能成功而它永远不会，就把它移开：${argosy('dlq', 'move', ...positional(t.thing, t.topic, String(t.queueId), String(t.offset)))}`]],
+  PENDING_RETRIES: ['{t} has pending retries', '{t} 有消息等待重试', t => [`有 ${n(t.messages)} 条消息在 Remoting 消费者上处理失败，正在等待重试（${n(t.due)} 条已到期）。`, `请查看应用日志。只有 Remoting Push 消费者会收到这些重试消息。列出尚未到期的重试：${argosy('timer', 'list', ...positional(t.topic))}`]],
   ABSENT_FILTER: ['A filter of {t} has no consumer', '{t} 有过滤条件没有消费者', t => t.expression === undefined ? [`${t.topic} 有过滤条件目前没有消费者使用，那里的 ${n(t.messages)} 条消息可能因此在等待。`, `${argosy('group', 'explain', ...positional(t.thing))} 会给出等待它的条数。`]
     : [`${t.topic} 有 ${n(t.messages)} 条消息在等待目前没有消费者使用的过滤条件：${t.expression}`, `请启动对应的消费者，或删除该过滤条件：${argosy('group', 'drop-filter', ...positional(t.thing, t.topic, t.expression))}`]],
   LEFT_TOPIC: ['{t} no longer consumes {topic}', '{t} 不再读取 {topic}', t => [`它的消费者都不再读取 ${t.topic}，那里有 ${n(t.messages)} 条消息在等待。`, `请启动读取该主题的消费者，或让该组忘记这个主题：${argosy('group', 'forget', ...positional(t.thing, t.topic))}`]],

@@ -62,6 +62,23 @@ class ConsumerGroupHealthRulesTest {
     }
 
     @Test
+    void pendingRetriesAreSummedOverTheBrokerGroupsThatCountThem() {
+        row.put("lag", 0).put("lagSeconds", 0).put("clients", 0).put("pendingRetries", 0);
+        assertThat(oneLook().seen().retries()).contains(new RetryBacklog(0, 0));
+        assertThat(codes(oneLook())).containsExactly("KEEPS");
+        rows.add(row());
+        assertThat(oneLook().seen().retries()).as("with an older broker").isEmpty();
+
+        row.put("pendingRetries", 20);
+        rows.add(row().put("pendingRetries", 5).put("dueRetries", 3));
+
+        assertThat(oneLook().state()).isEqualTo(ConsumerGroupHealth.FAILING);
+        assertThat(explain(oneLook()))
+                .extracting(HealthIssue::what)
+                .containsExactly("25 messages failed on remoting consumers and are waiting for a retry (3 due now).");
+    }
+
+    @Test
     void aConsumerThatHoldsMostOfTheBacklogIsNamed() {
         row.put("lag", 1087);
         ObjectNode inFlight =

@@ -28,7 +28,7 @@ public final class Samples {
 
     /** A row without {@code done} has no figures. */
     public static GroupStatsSample groupRow(JsonNode row) {
-        GroupFigures figures = GroupFigures.newBuilder()
+        GroupFigures.Builder figures = GroupFigures.newBuilder()
                 .setLag(row.path("lag").asLong())
                 .setOldestUnreadMillis(oldest(row))
                 .setInFlight(row.path("inFlight").asLong())
@@ -37,8 +37,13 @@ public final class Samples {
                 .setClients(row.path("clients").asInt())
                 .addAllTopics(each(row.path("topics"), JsonNode::asText))
                 .addAllByTopic(each(row.path("byTopic"), Samples::topic))
-                .addAllRefusedFilters(each(row.path("refusedFilters"), Samples::refused))
-                .build();
+                .addAllRefusedFilters(each(row.path("refusedFilters"), Samples::refused));
+        if (row.has("pendingRetries")) {
+            long due = row.path("dueRetries").asLong();
+            figures.getPendingRetriesBuilder()
+                    .setWaiting(row.path("pendingRetries").asLong() - due)
+                    .setDue(due);
+        }
         Optional<PausedGroup> pause = Optional.of(row)
                 .filter(any -> row.has("pausedUntil"))
                 .map(any -> PausedGroup.newBuilder()
@@ -49,7 +54,7 @@ public final class Samples {
                 new ListedGroup(
                         row.path("name").asText(),
                         pause,
-                        row.has("done") ? Optional.of(figures) : Optional.empty(),
+                        row.has("done") ? Optional.of(figures.build()) : Optional.empty(),
                         NOW_MILLIS),
                 row.path("brokerGroup").asText());
     }

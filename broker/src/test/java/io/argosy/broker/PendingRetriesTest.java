@@ -1,0 +1,109 @@
+package io.argosy.broker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.proto.v1.DescribeGroupRequest;
+import io.argosy.proto.v1.DescribeGroupResponse;
+import io.argosy.proto.v1.PendingRetries;
+import io.argosy.server.remoting.FrameClient;
+import io.argosy.server.remoting.FrameClient.Reply;
+import io.argosy.server.remoting.FrameClient.Stored;
+import io.argosy.wire.testing.LongRun;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The count of the messages that a remoting consumer has returned for a retry. */
+@LongRun
+final class PendingRetriesTest {
+
+    private static final int SEND = 10;
+    private static final int PULL = 11;
+    private static final int COMMIT = 15;
+    private static final int SEND_BACK = 36;
+    private static final String ONE_SECOND = "1";
+    private static final String TWO_HOURS = "18";
+
+    @TempDir
+    private Path folder;
+
+    @Test
+    void retriesCountUntilTheyAreAcknowledgedAcrossAFailoverAndARestart() throws Exception {
+        try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
+            sendAndFail(cluster, ONE_SECOND, TWO_HOURS, TWO_HOURS);
+            awaitCounts(cluster, 2, 1);
+
+            int first = cluster.awaitLeader();
+            cluster.stopBroker(first);
+            awaitCounts(cluster, 2, 1);
+
+            cluster.startBroker(first);
+            cluster.transferLeadership(first);
+            awaitCounts(cluster, 2, 1);
+
+            request(cluster, COMMIT, Map.of("topic", "%RETRY%billing", "commitOffset", "1"));
+            awaitCounts(cluster, 2, 0);
+        }
+    }
+
+    @Test
+    void theCountIsUnknownBelowFeatureLevel17() throws Exception {
+        try (LocalCluster cluster = LocalCluster.startHeldAt(folder, 16)) {
+            sendAndFail(cluster, TWO_HOURS);
+
+            assertThat(describe(cluster).getName()).isEqualTo("billing");
+            assertThat(describe(cluster).hasPendingRetries()).isFalse();
+        }
+    }
+
+    private static void sendAndFail(LocalCluster cluster, String... delayLevels) throws IOException {
+        for (int offset = 0; offset < delayLevels.length; offset++) {
+            request(cluster, SEND, Map.of("producerGroup", "p"));
+            Stored message = request(cluster, PULL, Map.of("queueOffset", Integer.toString(offset)))
+                    .messages()
+                    .get(0);
+            String position = Long.toString(message.position());
+            request(
+                    cluster,
+                    SEND_BACK,
+                    Map.of("group", "billing", "offset", position, "delayLevel", delayLevels[offset]));
+        }
+        request(cluster, COMMIT, Map.of("commitOffset", Integer.toString(delayLevels.length)));
+    }
+
+    private static Reply request(LocalCluster cluster, int code, Map<String, String> fields) throws IOException {
+        Map<String, String> all = new HashMap<>(Map.of("consumerGroup", "billing", "topic", "orders", "queueId", "0"));
+        all.putAll(fields);
+        int port = cluster.config(cluster.awaitLeader()).listen().client().port();
+        try (FrameClient client = new FrameClient(port, "app", "unchecked")) {
+            Reply reply = client.request(code, all, code == SEND ? "order" : "");
+            assertThat(reply.code()).as(reply.remark()).isZero();
+            return reply;
+        }
+    }
+
+    private static DescribeGroupResponse describe(LocalCluster cluster) throws Exception {
+        return cluster.admin(cluster.awaitLeader())
+                .describeGroup(
+                        DescribeGroupRequest.newBuilder().setName("billing").build());
+    }
+
+    private static void awaitCounts(LocalCluster cluster, long waiting, long due) {
+        await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+            assertThat(describe(cluster).getPendingRetries())
+                    .isEqualTo(PendingRetries.newBuilder()
+                            .setWaiting(waiting)
+                            .setDue(due)
+                            .build());
+            assertThat(ServedMetrics.text(cluster.broker(cluster.awaitLeader()).opsAddress()))
+                    .contains(
+                            "argosy_group_pending_retries{group=\"billing\"} " + (waiting + due) + ".0",
+                            "argosy_group_retries_total{group=\"billing\"} 1.0");
+        });
+    }
+}
