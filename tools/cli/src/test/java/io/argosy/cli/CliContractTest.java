@@ -401,9 +401,10 @@ final class CliContractTest {
     void durationsAreReadAndWrittenAsPeopleDo() {
         DurationConverter converter = new DurationConverter();
 
-        for (String text : List.of("500ms", "10s", "2m", "72h")) {
+        for (String text : List.of("500ms", "10s", "2m", "36h", "3d")) {
             assertThat(Durations.format(converter.convert(text))).isEqualTo(text);
         }
+        assertThat(Durations.format(converter.convert("72h"))).isEqualTo("3d");
         assertThat(converter.convert("3d")).hasHours(72);
         assertThat(converter.convert("2592000000ms")).hasDays(30);
     }

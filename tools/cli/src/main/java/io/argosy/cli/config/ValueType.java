@@ -33,7 +33,6 @@ import java.util.stream.Stream;
 record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V, JsonNode> formatter) {
 
     private static final String DEFAULT = "default";
-    private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
 
     static final ValueType<String> TEXT = scalar(text -> text, TextNode::valueOf);
 
@@ -108,14 +107,14 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
 
     /** Returns the type of a duration setting with the given bounds, stored in milliseconds. */
     static ValueType<Long> duration(Duration min, Duration max) {
-        return scalar(text -> parseDuration(text, min, max, ""), millis -> TextNode.valueOf(formatDuration(millis)));
+        return scalar(text -> parseDuration(text, min, max, ""), millis -> TextNode.valueOf(Durations.format(millis)));
     }
 
     /** Returns the type of a duration, stored in milliseconds. The word "default" is stored as 0. */
     static ValueType<Long> durationOrDefault(Duration min, Duration max) {
         return scalar(
                 text -> meansDefault(text) ? 0L : parseDuration(text, min, max, ", or " + DEFAULT),
-                millis -> TextNode.valueOf(millis == 0 ? DEFAULT : formatDuration(millis)));
+                millis -> TextNode.valueOf(millis == 0 ? DEFAULT : Durations.format(millis)));
     }
 
     /**
@@ -139,7 +138,7 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
                 values -> values.isEmpty()
                         ? TextNode.valueOf(DEFAULT)
                         : JsonDocuments.MAPPER.valueToTree(
-                                values.stream().map(ValueType::formatDuration).toList()));
+                                values.stream().map(Durations::format).toList()));
     }
 
     /** Returns the type of a setting whose value is one of the map's keys, in any letter case. */
@@ -212,13 +211,9 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
                 .filter(value -> value.compareTo(min) >= 0 && value.compareTo(max) <= 0)
                 .orElseThrow(() -> invalid(
                         text,
-                        "a duration from " + formatDuration(min.toMillis()) + " to " + formatDuration(max.toMillis())
+                        "a duration from " + Durations.format(min) + " to " + Durations.format(max)
                                 + ", written as a whole number and a unit (ms, s, m, h or d)" + alternative))
                 .toMillis();
-    }
-
-    private static String formatDuration(long millis) {
-        return millis > 0 && millis % DAY_MILLIS == 0 ? millis / DAY_MILLIS + "d" : Durations.format(millis);
     }
 
     private static long parseTime(String text) {

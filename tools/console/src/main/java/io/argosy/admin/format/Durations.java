@@ -48,14 +48,17 @@ public final class Durations {
     }
 
     /**
-     * Formats a duration without rounding, in the largest unit up to hours that divides it evenly, such as "90s" or
-     * "2h".
+     * Formats a duration without rounding, in the largest unit that divides it evenly, such as "90s" or
+     * "3d".
      */
     public static String format(long millis) {
         if (millis % 1000 != 0) {
             return millis + "ms";
         }
         long seconds = millis / 1000;
+        if (seconds % 86_400 == 0 && seconds > 0) {
+            return seconds / 86_400 + "d";
+        }
         if (seconds % 3600 == 0 && seconds > 0) {
             return seconds / 3600 + "h";
         }

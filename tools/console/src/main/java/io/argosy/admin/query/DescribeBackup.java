@@ -109,8 +109,7 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
 
     /** Returns how far back the backup must be restorable, in command-line notation such as "7d" or "90m". */
     public static String windowText(BackupInfo backup) {
-        Duration window = Duration.ofMillis(backup.getWindowMillis());
-        return window.equals(Duration.ofDays(window.toDays())) ? window.toDays() + "d" : Durations.format(window);
+        return Durations.format(backup.getWindowMillis());
     }
 
     private static Optional<String> time(long millis) {
