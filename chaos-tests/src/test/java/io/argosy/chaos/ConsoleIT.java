@@ -180,7 +180,7 @@ class ConsoleIT {
 
     @Test
     void theOverviewAndATopicAreShownWithoutAScriptError() throws Exception {
-        assertThat(show("")).isNotBlank().doesNotContain("undefined", "NaN", "[object");
+        assertThat(show("")).contains("Replicas responding").doesNotContain("undefined", "NaN", "[object");
         show("topics");
         browser.await("document.querySelector('main').textContent.includes('" + LONG + "')");
         show("topics/-looks");
@@ -433,6 +433,38 @@ class ConsoleIT {
                 """))
                 .as("wide, tall, and the forecast below its label")
                 .isEqualTo("true,true,true");
+        assertThat(browser.evaluate("document.querySelector('.chart .note.late').textContent"))
+                .as("the label describes the end of the dashed line")
+                .isEqualTo("in 3 s: 1,000");
+    }
+
+    @Test
+    @LongRun
+    void theDeadLetterHeadlineCountsTheMessagesOfTheTable() throws Exception {
+        String letters = "letters: { letters: 412, lookedAt: 412, reasons: [] }, figures: ";
+
+        assertThat(showWith("dead/g", letters + "{ all: 406, deadLetters: 406 }"))
+                .contains("412 dead-letter messages are pending")
+                .doesNotContain("redriven");
+        assertThat(showWith("dead/h", letters + "{ all: 406, deadLetters: 6 }"))
+                .containsPattern("\\b12 dead-letter messages are pending");
+    }
+
+    @Test
+    @LongRun
+    void listsShowRetriesAndExactRetentionPeriodsAndNoDashForKnownValues() throws Exception {
+        String groups = showWith("groups", """
+                all: 1, from: 0, items: [{ name: 'g', state: 'FAILING', lag: 0, lagSeconds: 0, arriving: 0, taking: 0,
+                  clients: 1, deadLetters: 0, pendingRetries: 20 }]
+                """);
+        assertThat(groups).contains("Pending retries: 20").doesNotContain("–");
+        assertThat(browser.evaluate(BADLY_SHOWN)).isEmpty();
+
+        String topics = showWith("topics", """
+                all: 2, from: 0, items: [36, 72].map(hours => ({ name: 't', retentionMillis: hours * 36e5, rate: 0,
+                  messages: 0, storedBytes: 0, unreadBytes: 0, protected: true, brokerGroups: [], past: [] }))
+                """);
+        assertThat(topics).contains("36h", "3d").doesNotContain("–");
     }
 
     @Test

@@ -326,6 +326,7 @@ final class ConsoleApiHandler {
         figures.put("topics", known.topics().size());
         figures.put("groups", known.groups().size());
         PagedListJson.put(figures, "letters", known.waitingLetters());
+        answer.set("cluster", known.cluster().orElseThrow().json());
         ArrayNode behind = answer.putArray("behind");
         known.groups().stream()
                 .sorted(PagedListJson.groupOrder(Map.of()))

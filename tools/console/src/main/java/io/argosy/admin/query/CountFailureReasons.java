@@ -141,6 +141,7 @@ public record CountFailureReasons(String group, long count) implements ClusterQu
                         .thenComparing(letters -> letters.cause.reason)
                         .thenComparing(letters -> letters.cause.failureKind))
                 .toList();
-        return new Result(group, newest.all, newest.read, sorted);
+        // Messages can arrive between counting a queue and starting to read it.
+        return new Result(group, Math.max(newest.all, newest.read), newest.read, sorted);
     }
 }

@@ -1,6 +1,6 @@
 // The backup page: the state of the continuous backup of each broker group. It changes nothing.
 
-import { L, b, breakable, clock, command, duration, h, n, one, quoted, say, shape, size, state, table } from './components.js';
+import { L, b, breakable, clock, command, duration, exactDuration, h, n, noValue, one, quoted, say, shape, size, state, table } from './components.js';
 import { figures, page, pageHeader, routes, section } from './layout.js';
 import { issueEntry } from './pages.js';
 
@@ -20,7 +20,7 @@ const states = {
 
 const describe = backup => states[backup.state]?.() ?? ['none', L('unknown', '未知')];
 
-const time = text => (text ? clock(Date.parse(text), true) : '–');
+const time = text => (text ? clock(Date.parse(text), true) : noValue());
 
 /** Returns the restorable periods and the gaps between them, oldest first. A gap without an end is still open. */
 function periods({ restorableFrom, archivedUntil, gaps }) {
@@ -53,7 +53,7 @@ const details = (backup, advice) => [
   figures([
     [L('Lag', '备份延迟'), Number.isFinite(backup.lagMillis) ? duration(backup.lagMillis / 1000) : '–', L('not yet in the backup', '尚未进入备份')],
     [L('Size', '大小'), size(backup.sizeBytes), backup.encrypted ? L('encrypted', '已加密') : L('not encrypted', '未加密')],
-    [L('Window', '备份窗口'), duration(backup.windowMillis / 1000)],
+    [L('Window', '备份窗口'), exactDuration(backup.windowMillis)],
     [L('Last checkpoint', '最近的检查点'), time(backup.checkpoint)],
     [L('Last verification', '最近的校验'), time(backup.verified)],
   ]),

@@ -87,11 +87,11 @@ function clipForecast(future, last, mostMillis, highest) {
 
 /**
  * Lag over time. Both axes follow the measured values; the forecast only adds a margin.
- * future: { seconds, value, text, kind } is the end of the dashed forecast line, if there is a forecast.
+ * future: { seconds, value, text, kind } is the forecast, if there is one. `text` returns the label for the visible end of its line.
  */
 export function lagChart(history, stepMillis, future, late, label) {
   const values = measuredPart(history);
-  return chart(264, keyOf([values, future, Math.floor(now / 6e4)]), label, (w, height) => {
+  return chart(264, keyOf([values, future, lang, Math.floor(now / 6e4)]), label, (w, height) => {
     const end = now, from = end - (values.length - 1) * stepMillis, past = end - from, ahead = past * (future ? FORECAST_SHARE : 0.04);
     const known = values.filter(v => v !== null), last = known.length ? known.at(-1) : 0;
     const base = height - 28, top = 40, highest = Math.max(...known, 10) * (future?.value > last ? 1 + FORECAST_SHARE : 1);
@@ -108,7 +108,7 @@ export function lagChart(history, stepMillis, future, late, label) {
       lines.map(run => s('path.line' + kind, { d: stroke(run) })),
       future && [
         s('path.future' + (future.kind ? '.' + future.kind : ''), { d: `M${here[0]} ${here[1]}L${x(end + forecast.millis)} ${y(forecast.value)}` }),
-        s('text.note' + (future.kind ? '.' + future.kind : ''), { x: w - 2, y: top - 24, 'text-anchor': 'end' }, future.text)],
+        s('text.note' + (future.kind ? '.' + future.kind : ''), { x: w - 2, y: top - 24, 'text-anchor': 'end' }, future.text(forecast))],
       s('circle.end' + kind, { cx: here[0], cy: here[1], r: 4 }),
       right
         ? s('text.note.strong', { x: here[0] + 10, y: Math.max(here[1] - 8, 14) }, n(last))

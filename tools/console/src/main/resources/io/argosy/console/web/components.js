@@ -68,6 +68,9 @@ export function say(en, zh, parts = {}) {
   });
 }
 
+/** The text for a value that does not exist. A dash is only for an unknown value. */
+export const noValue = () => L('none', '无');
+
 export const one = (count, single, several) => (count === 1 ? single : several);
 export const b = (...text) => h('b', {}, ...text);
 
@@ -108,6 +111,12 @@ export function duration(seconds) {
   if (hours < 24) return L(`${hours} h${rest ? ` ${rest} min` : ''}`, `${hours} 小时${rest ? ` ${rest} 分` : ''}`);
   const days = Math.round(hours / 24);
   return L(`${days} ${one(days, 'day', 'days')}`, `${days} 天`);
+}
+
+/** Formats a configured duration as the CLI does: in the largest unit that divides it evenly. */
+export function exactDuration(millis) {
+  const [unit, length] = [['d', 864e5], ['h', 36e5], ['m', 6e4], ['s', 1000]].find(([, each]) => millis % each === 0) ?? ['ms', 1];
+  return millis / length + unit;
 }
 
 /** Formats a size with a binary unit, as the CLI does. */

@@ -73,7 +73,7 @@ routes.messages = (resource, query) => (resource ? historyPage(resource) : page(
     }),
     searchForm(effectiveQuery, topic),
     list.length > 0 && h('div.w12', {}, table([{ en: 'Key', zh: '键', wide: true }, { en: 'Stored', zh: '写入时间', num: true }, { en: 'Queue/offset', zh: '队列/位点', num: true, less: true }, { en: 'Tag', zh: '标签', less: true }, { en: 'Body', zh: '内容', long: true }],
-      list.map(m => [name(m.keys[0] || m.messageId, link('messages', m.messageId)), clock(Date.parse(m.storedAt), true), position(m), m.tag || '–', h('code.body', { dir: 'auto' }, body(m))]), L('Messages', '消息'))),
+      list.map(m => [name(m.keys[0] || m.messageId, link('messages', m.messageId)), clock(Date.parse(m.storedAt), true), position(m), m.tag || '', h('code.body', { dir: 'auto' }, body(m))]), L('Messages', '消息'))),
     pager(a, effectiveQuery),
   ];
 }, null, a => searchForm(query, a.topic)));
@@ -117,7 +117,7 @@ function keySearchPage(a, query) {
     }),
     searchForm(query, ''),
     list.length > 0 && h('div.w12', {}, table([{ en: 'Key', zh: '键', wide: true }, { en: 'Topic', zh: '主题', wide: true }, { en: 'Stored', zh: '写入时间', num: true }, { en: 'Tag', zh: '标签', less: true }, { en: 'Status by consumer group', zh: '各消费组的状态', long: true }],
-      list.map(m => [name(key, link('messages', m.messageId)), name(m.topic, link('topics', m.topic)), clock(Date.parse(m.storedAt), true), m.tag || '–', messageStatus(a, m)]), L('Messages', '消息'))),
+      list.map(m => [name(key, link('messages', m.messageId)), name(m.topic, link('topics', m.topic)), clock(Date.parse(m.storedAt), true), m.tag || '', messageStatus(a, m)]), L('Messages', '消息'))),
     pager(a, query),
   ];
 }

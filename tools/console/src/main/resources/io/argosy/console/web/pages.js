@@ -2,7 +2,7 @@
 
 import { get } from './api.js';
 import { bar, byHour, histogram, lagChart, sparklines } from './charts.js';
-import { L, b, big, breakable, clock, command, duration, gigabytes, h, n, name, now, one, option, positional, quoted, rate, say, shape, state, table } from './components.js';
+import { L, b, big, breakable, clock, command, duration, exactDuration, gigabytes, h, n, name, noValue, now, one, option, positional, quoted, rate, say, shape, state, table } from './components.js';
 import { actionButton } from './dialog.js';
 import { figures, noBroker, noSubscriber, noTopics, none, page, pageHeader, routes, section } from './layout.js';
 import { link } from './navigation.js';
@@ -20,14 +20,16 @@ const states = {
   ALL_FAIL: () => state('wrong', L('all failing', '全部失败')), FAILING: () => state('late', L('some failing', '有消息失败')), ABSENT_FILTER: () => state('late', L('unused filter', '过滤条件无人使用')),
 };
 
-const catchUpTime = g => (g.state === 'SHRINKS' ? (g.etaSeconds < 864e4 ? clock(now + g.etaSeconds * 1000) : L('in months', '数月后')) : ['GROWS', 'STANDS', 'NO_CONSUMER'].includes(g.state) ? L('never', '不会') : '–');
+const catchUpTime = g => (g.state === 'SHRINKS' ? (g.etaSeconds < 864e4 ? clock(now + g.etaSeconds * 1000) : L('in months', '数月后')) : ['GROWS', 'STANDS', 'NO_CONSUMER'].includes(g.state) ? L('never', '不会') : g.state === 'KEEPS' || g.lag === 0 ? L('now', '已追平') : '–');
+
+const oldestAge = g => (g.lag === 0 ? noValue() : Number.isFinite(g.lagSeconds) ? duration(g.lagSeconds) : '–');
 
 const groupColumns = [
   { en: 'Consumer group', zh: '消费组', wide: true }, { en: 'State', zh: '状态' }, { en: 'Lag', zh: '堆积', num: true }, { en: 'Oldest message', zh: '最早的消息', num: true, less: true },
   { en: 'Produced/s', zh: '生产/秒', num: true, less: true }, { en: 'Acked/s', zh: '确认/秒', num: true, less: true }, { en: 'Caught up at', zh: '追平时间', num: true }, { en: 'Consumers', zh: '消费者', num: true, less: true }, { en: 'Dead letters', zh: '死信', num: true, less: true },
 ];
-const retriesNote = g => g.pendingRetries > 0 && h('small.below', {}, L(`Pending retries: ${n(g.pendingRetries)}`, `等待重试：${n(g.pendingRetries)}`));
-const groupRow = g => [name(g.name, link('groups', g.name)), [states[g.state](), retriesNote(g)], n(g.lag), !g.lagSeconds || g.lagSeconds < 1 ? '–' : duration(g.lagSeconds), rate(g.arriving), rate(g.taking), catchUpTime(g), n(g.clients), g.deadLetters ? h('a', { href: link('dead', g.name) }, n(g.deadLetters)) : '–'];
+const retriesNote = g => g.pendingRetries > 0 && h('p.small', {}, L(`Pending retries: ${n(g.pendingRetries)}`, `等待重试：${n(g.pendingRetries)}`));
+const groupRow = g => [name(g.name, link('groups', g.name)), [states[g.state](), retriesNote(g)], n(g.lag), oldestAge(g), rate(g.arriving), rate(g.taking), catchUpTime(g), n(g.clients), g.deadLetters ? h('a', { href: link('dead', g.name) }, n(g.deadLetters)) : n(g.deadLetters)];
 const pick = (list, places) => places.map(i => list[i]);
 
 // ---------------------------------------------------------------- overview
@@ -36,6 +38,13 @@ const pick = (list, places) => places.map(i => list[i]);
 function issueItem(t) {
   const [at, resource, button] = issueLink(t), href = link(at, resource), [what, next, quotation] = issueTexts(t);
   return h('li.problem', {}, shape(issueShape(t)), h('div', {}, h('h2', {}, h('a', { href }, issueTitle(t))), h('p', {}, breakable(what), at === 'cluster' && [L(' ', ''), next], quoted(quotation))), h('div.acts', {}, h('a.button', { href }, button)));
+}
+
+/** Summarizes the replicas and their disks, unless the user may not describe the cluster. */
+function replicaFigure(cluster) {
+  const all = (cluster?.groups ?? []).flatMap(g => g.replicas), free = all.map(r => r.diskFreeBytes).filter(Number.isFinite), least = size(Math.min(...free));
+  return all.length > 0 && !cluster.lacks && [L('Replicas responding', '有应答的副本'), h('a', { href: link('cluster') }, `${all.filter(r => !r.problem).length} / ${all.length}`),
+    free.length > 0 && L(`Least free disk: ${least}`, `磁盘最少剩余：${least}`)];
 }
 
 routes[''] = () => page('overview', null, L('Overview', '概览'), ['argosy', 'cluster', 'status'], a => {
@@ -58,6 +67,7 @@ routes[''] = () => page('overview', null, L('Overview', '概览'), ['argosy', 'c
       [L('Topics', '主题'), h('a', { href: link('topics') }, n(f.topics))],
       [L('Consumer groups', '消费组'), h('a', { href: link('groups') }, n(f.groups))],
       [L('Dead letters', '死信'), f.letters ? h('a', { href: link('dead') }, n(f.letters)) : n(f.letters)],
+      replicaFigure(a.cluster),
     ]),
     a.behind.length > 0 && section(L('Highest lag', '堆积最多'), 7, table(pick(groupColumns, [0, 1, 2, 6]), a.behind.map(g => pick(groupRow(g), [0, 1, 2, 6])), L('Consumer groups with the highest lag', '落后最多的消费组')),
       h('p.small', {}, h('a', { href: link('groups') }, L(`All ${n(f.groups)} consumer groups`, `全部 ${n(f.groups)} 个消费组`)))),
@@ -82,9 +92,6 @@ function listing(at, query, all, label) {
 }
 
 // ---------------------------------------------------------------- topics
-
-/** Formats a duration in the CLI's syntax. */
-const time = millis => (millis % 864e5 === 0 ? `${millis / 864e5}d` : millis % 36e5 === 0 ? `${millis / 36e5}h` : `${millis / 1000}s`);
 
 export const produce = (topic, inOrder) => ({
   title: say('Send a message to {t}', '向 {t} 发送一条消息', { t: topic }), text: L('Every consumer group of the topic receives the message.', '该主题的所有消费组都会收到。'),
@@ -112,7 +119,7 @@ routes.topics = (resource, query) => (resource ? topicPage(resource) : page('top
     pageHeader({ title: L('Topics', '主题'), sentence: a.all || query.get('find') ? produceRateText(a.rate) : noTopics(a), cli: ['argosy', 'topic', 'list'], acts: [toDeleted(), actionButton(L('Create a topic', '创建主题'), createTopic)] }),
     list.tools([['', L('Busiest', '最忙')], ['stored', L('Largest', '最大')], ['unread', L('Most unread', '未读最多')], ['name', L('Name', '名称')]]),
     h('div.w12', {}, table([{ en: 'Topic', zh: '主题', wide: true }, { en: 'Produced/s', zh: '生产/秒', num: true }, past, { en: 'Messages', zh: '消息数', num: true, less: true }, ...spaceColumns, { en: 'Retention', zh: '保留', num: true, less: true }, { en: 'Ordering', zh: '顺序', less: true }, { en: 'Broker group', zh: 'Broker 组', less: true }],
-      a.items.map(t => [name(t.name, link('topics', t.name)), rate(t.rate), past.draw(t.past), n(t.messages), ...spaceCells(t), duration(t.retentionMillis / 1000), t.type === 'fifo' ? L('FIFO', '有序') : '–', t.brokerGroups.join(', ')]), L('Topics', '主题'))),
+      a.items.map(t => [name(t.name, link('topics', t.name)), rate(t.rate), past.draw(t.past), n(t.messages), ...spaceCells(t), exactDuration(t.retentionMillis), t.type === 'fifo' ? L('FIFO', '有序') : noValue(), t.brokerGroups.join(', ')]), L('Topics', '主题'))),
     list.pager(),
     logSection(a.logs),
   ];
@@ -131,13 +138,13 @@ const topicPage = resource => page('topics/' + encodeURIComponent(resource), nul
         : a.readerCount ? groupSummary(a, none(a, 'No consumer group is falling behind.', '没有消费组落后。', 'No consumer group visible to you is falling behind.', '您可以查看的消费组都没有落后。')) : noKnownSubscriber(a)],
       acts: [h('a.button', { href: link('messages', '', { topic: resource }) }, L('Browse messages', '查看消息')), actionButton(L('Send a message', '发送消息'), () => produce(resource, t.type === 'fifo')), actionButton(L('Change settings', '修改设置'), () => ({
         title: say('Change the settings of {t}', '修改 {t}', { t: resource }), text: L('Messages older than the retention period are deleted, including existing messages. A shorter period takes effect after one hour.', '超过该时间的消息会被删除，包括已有的消息。缩短的保留时间一小时后才生效。'),
-        fields: [{ key: 'retention', label: L('Retention period', '保留时间'), value: time(t.retentionMillis), options: [...new Set([t.retentionMillis, 2592e5, 6048e5, 2592e6])].sort((x, y) => x - y).map(millis => [time(millis), duration(millis / 1000) + (millis === t.retentionMillis ? L(' (current)', '（当前）') : '')]) }],
+        fields: [{ key: 'retention', label: L('Retention period', '保留时间'), value: exactDuration(t.retentionMillis), options: [...new Set([t.retentionMillis, 2592e5, 6048e5, 2592e6])].sort((x, y) => x - y).map(millis => [exactDuration(millis), exactDuration(millis) + (millis === t.retentionMillis ? L(' (current)', '（当前）') : '')]) }],
         command: v => ['argosy', 'topic', 'alter', '--retention', v.retention, ...positional(resource)], verb: L('Save', '修改'), done: L('Settings saved.', '已修改。'),
       }))],
     }),
     figures([
-      [L('Messages', '消息数'), n(all)], [L('Retention', '保留'), duration(t.retentionMillis / 1000), t.whenFull === 'refuse' ? L('When full: reject new messages', '写满时拒绝新消息') : L('When full: delete oldest', '写满时删除最旧的')],
-      [L('Ordering', '顺序'), t.type === 'fifo' ? L('FIFO', '有序') : L('none', '无'), t.type === 'fifo' ? L('per message group', '按消息组') : L('queues are independent', '队列互相独立')],
+      [L('Messages', '消息数'), n(all)], [L('Retention', '保留'), exactDuration(t.retentionMillis), t.whenFull === 'refuse' ? L('When full: reject new messages', '写满时拒绝新消息') : L('When full: delete oldest', '写满时删除最旧的')],
+      [L('Ordering', '顺序'), t.type === 'fifo' ? L('FIFO', '有序') : noValue(), t.type === 'fifo' ? L('per message group', '按消息组') : L('queues are independent', '队列互相独立')],
       f && [L('Produced, messages/s', '生产，条/秒'), rate(f.rate), L('Chart: last ', '图：最近 ') + L(past.en, past.zh), past.draw(f.past)],
     ]),
     spaceFigures(t),
@@ -215,8 +222,8 @@ const groupPage = (resource, query) => page('groups/' + encodeURIComponent(resou
     LEFT_TOPIC: () => L('The consumer group is keeping up, except on a topic that it no longer consumes.', '消费正常，但有一个主题已不再读取。'),
   };
   const net = f.taking !== null && f.arriving !== null ? f.taking - f.arriving : 0;
-  const future = f.state === 'SHRINKS' ? { seconds: f.etaSeconds, value: 0, text: L(`caught up: ${catchUpTime(f)}`, `${catchUpTime(f)} 追平`), kind: '' }
-    : f.state === 'GROWS' ? { seconds: 2400, value: f.lag - net * 2400, text: L(`in 40 min: ${big(f.lag - net * 2400)}`, `40 分钟后：${big(f.lag - net * 2400)}`), kind: 'late' } : null;
+  const future = f.state === 'SHRINKS' ? { seconds: f.etaSeconds, value: 0, text: () => L(`caught up: ${catchUpTime(f)}`, `${catchUpTime(f)} 追平`), kind: '' }
+    : f.state === 'GROWS' ? { seconds: 2400, value: f.lag - net * 2400, text: end => L(`in ${duration(end.millis / 1000)}: ${big(end.value)}`, `${duration(end.millis / 1000)}后：${big(end.value)}`), kind: 'late' } : null;
   const queues = [...(d.queues || [])].sort((x, y) => y.lag - x.lag), most = Math.max(...queues.map(q => q.lag), 1);
   return [
     pageHeader({ ...title, sentence: sentences[f.state](), acts: [f.state === 'PAUSED' ? actionButton(L('Resume', '恢复'), () => resume(resource)) : actionButton(L('Pause', '暂停'), () => pause(resource)), f.topics.length > 0 && actionButton(L('Reset offsets', '重置位点'), () => resetOffsets(resource, f.topics))] }),
@@ -224,7 +231,7 @@ const groupPage = (resource, query) => page('groups/' + encodeURIComponent(resou
     section(null, 12, h('div.bar-head', {}, h('h2', {}, L('Lag', '堆积')), h('p.small', {}, L('Unacknowledged messages. A dashed line is a forecast.', '未确认的消息数，虚线为预测。')),
       h('div.segments', { role: 'group', 'aria-label': L('Time range', '时间范围') }, [2, 24].map(each => h('a', { href: link('groups', resource, { hours: each }), 'aria-current': each === hours ? 'true' : null }, L(`${each} h`, `${each} 小时`))))),
       lagChart(a.past, a.stepMillis, future, ['GROWS', 'STANDS', 'NO_CONSUMER'].includes(f.state), L(`Current lag: ${n(f.lag)}`, `当前堆积 ${n(f.lag)} 条`))),
-    figures([[L('Produced/s', '生产/秒'), rate(f.arriving)], [L('Acked/s', '确认/秒'), rate(f.taking), f.taking > 0 && f.clients > 1 ? L(`${rate(f.taking / f.clients)} per consumer`, `每个消费者 ${rate(f.taking / f.clients)}`) : null], [L('Oldest message', '最早的消息'), !f.lagSeconds || f.lagSeconds < 1 ? '–' : duration(f.lagSeconds), f.lateInSeconds > 0 ? L(`will reach ${duration(f.lateSeconds)} at ${clock(now + f.lateInSeconds * 1000)}`, `${clock(now + f.lateInSeconds * 1000)} 将达到 ${duration(f.lateSeconds)}`) : null], [L('In flight', '处理中'), n(f.inFlight)],
+    figures([[L('Produced/s', '生产/秒'), rate(f.arriving)], [L('Acked/s', '确认/秒'), rate(f.taking), f.taking > 0 && f.clients > 1 ? L(`${rate(f.taking / f.clients)} per consumer`, `每个消费者 ${rate(f.taking / f.clients)}`) : null], [L('Oldest message', '最早的消息'), oldestAge(f), f.lateInSeconds > 0 ? L(`will reach ${duration(f.lateSeconds)} at ${clock(now + f.lateInSeconds * 1000)}`, `${clock(now + f.lateInSeconds * 1000)} 将达到 ${duration(f.lateSeconds)}`) : null], [L('In flight', '处理中'), n(f.inFlight)],
       f.pendingRetries > 0 && [L('Pending retries', '等待重试'), n(f.pendingRetries), L('of remoting consumers', '来自 Remoting 消费者')],
       [L('Dead letters', '死信'), f.deadLetters ? h('a', { href: link('dead', resource) }, n(f.deadLetters)) : n(f.deadLetters), L(`up to ${d.attempts} delivery ${one(d.attempts, 'attempt', 'attempts')}`, `每条最多投递 ${d.attempts} 次`)]]),
     section(L('Consumers', '消费者'), 5, d.clients.length ? table([{ en: 'Client', zh: '客户端', wide: true }, { en: 'Delivered/s', zh: '投递/秒', num: true }], d.clients.slice(0, 12).map(c => [name(c, link('clients', '', { find: c })), rate(a.members?.[c])]), L('Consumers', '消费者')) : h('p', {}, f.state === 'UNKNOWN' ? L('Unknown.', '未知。') : L('No consumers are connected.', '没有。')),
@@ -281,7 +288,7 @@ routes.dead = (resource, query) => (resource ? deadLetterPage(resource) : page('
   const list = listing('dead', query, a, L('Filter by name', '名称包含'));
   return [
     pageHeader({ title: L('Dead letters', '死信'), sentence: a.letters === null ? L('The number of dead-letter messages is unknown.', '死信数量未知。') : a.letters ? say('{n} dead-letter {l} pending.', '有 {n} 条死信等待处理。', { n: b(n(a.letters)), l: one(a.letters, 'message is', 'messages are') }) : none(a, 'No dead-letter messages are pending.', '没有死信等待处理。', 'No dead-letter messages visible to you are pending.', '没有您可以查看的死信等待处理。'), more: a.letters ? L('A message is pending until you redrive it or its retention period ends.', '它们会留在这里，直到有人重新投递或到期。') : L('A message moves to the dead-letter queue after its last delivery attempt fails, or when an operator moves it.', '消费组用完全部投递次数仍失败的消息，以及由管理员移出的消息，会进入这里。'), cli: ['argosy', 'dlq', 'list', '--waiting'] }),
-    a.items.length > 0 && h('div.w12', {}, table([{ en: 'Consumer group', zh: '消费组', wide: true }, { en: 'Pending', zh: '等待处理', num: true }, { en: 'Failed again', zh: '再次失败', num: true }], a.items.map(g => [name(g.name, link('dead', g.name)), n(g.deadLetters), g.failedAgain ? n(g.failedAgain) + (g.moreFailedAgain ? '+' : '') : '–']), L('Dead letters', '死信'))),
+    a.items.length > 0 && h('div.w12', {}, table([{ en: 'Consumer group', zh: '消费组', wide: true }, { en: 'Pending', zh: '等待处理', num: true }, { en: 'Failed again', zh: '再次失败', num: true }], a.items.map(g => [name(g.name, link('dead', g.name)), n(g.deadLetters), g.deadLetters === null ? '–' : n(g.failedAgain) + (g.moreFailedAgain ? '+' : '')]), L('Dead letters', '死信'))),
     a.all > 25 && list.pager(),
   ];
 }));
@@ -291,9 +298,12 @@ let lastDeadLetters = {};
 
 const redriveSummary = f => f?.failedAgain > 0 && say('{back} redriven, {again} failed again.', '已重新投递 {back} 条，{again} 条再次失败。', { back: n(f.all - f.deadLetters), again: (f.moreFailedAgain ? L('at least ', '至少 ') : '') + n(f.failedAgain) });
 
+/** The polled counts `f` are older than the messages on the page, so they supply only the number of redriven messages. */
+const pendingLetters = (stored, f) => (!f ? stored : f.deadLetters === null ? null : Math.max(0, stored - (f.all - f.deadLetters)));
+
 const deadLetterPage = (resource, before = lastDeadLetters) => page('dead/' + encodeURIComponent(resource), before.counted && { counted: before.counted }, resource, ['argosy', 'dlq', 'reasons', ...positional(resource)], response => {
   const a = response.letters ? (lastDeadLetters = response) : { ...response, letters: before.letters, newest: before.newest };
-  const newest = a.newest?.items || [], failureReasons = a.letters.reasons.slice(0, REASONS_SHOWN), rarer = a.letters.reasons.length - failureReasons.length, all = a.letters.letters, waiting = a.figures ? a.figures.deadLetters : all, most = Math.max(...failureReasons.map(l => l.letters), 1);
+  const newest = a.newest?.items || [], failureReasons = a.letters.reasons.slice(0, REASONS_SHOWN), rarer = a.letters.reasons.length - failureReasons.length, all = a.letters.letters, waiting = pendingLetters(all, a.figures), most = Math.max(...failureReasons.map(l => l.letters), 1);
   return [
     pageHeader({ up: ['dead', L('Dead letters', '死信')], title: resource, cli: ['argosy', 'dlq', 'reasons', ...positional(resource)], 
       sentence: waiting ? say('{n} dead-letter {l} pending.', '有 {n} 条死信等待处理。', { n: b(n(waiting)), l: one(waiting, 'message is', 'messages are') }) : waiting === null ? L('The number of pending dead-letter messages is unknown.', '等待处理的死信数量未知。') : all ? L('All dead-letter messages have been redriven.', '所有死信都已重新投递。') : L('This consumer group has no dead-letter messages.', '该组没有死信。'),
@@ -416,7 +426,7 @@ const drainStatus = (g, left) => [
   h('p', {}, state('late', L('Draining', '正在排空')), ' ', !left ? L('The remaining data is unknown, or you lack permission to view it.', '不知道其中还剩什么，或您无权查看。')
     : left.length ? L('The broker group can be removed after these items are cleared:', '以下内容清空后即可移除：') : L('The broker group is drained and can be removed.', '其中已无剩余内容，可以移除。')),
   left?.length > 0 && table([{ en: 'Remaining items', zh: '剩余内容', wide: true }, { en: 'Count', zh: '数量', num: true }, { en: 'Action', zh: '处理方法', wide: true }],
-    left.slice(0, LEFT_SHOWN).map(x => { const [what, end] = leftovers[x.kind]?.(x) ?? [x.text, '–']; return [what, x.count ? n(x.count) + (x.more ? '+' : '') : '–', end]; }), L('Remaining items', '剩余内容')),
+    left.slice(0, LEFT_SHOWN).map(x => { const [what, end] = leftovers[x.kind]?.(x) ?? [x.text, '–']; return [what, x.count ? n(x.count) + (x.more ? '+' : '') : '', end]; }), L('Remaining items', '剩余内容')),
   left?.length > LEFT_SHOWN && h('p.small', {}, say('And {n} more.', '另有 {n} 项。', { n: n(left.length - LEFT_SHOWN) })),
   left?.length === 0 ? command('argosy', 'broker-group', 'remove', g.name) : command('argosy', 'broker-group', 'list'),
 ];
@@ -453,6 +463,6 @@ routes.clients = (resource, query) => page('clients', query, L('Clients', '客�
   pageHeader({ title: L('Clients', '客户端'), cli: ['argosy', 'client', 'list'], sentence: a.connected ? say('{n} {c} connected.', '有 {n} 个客户端在线。', { n: b(n(a.connected)), c: one(a.connected, 'client is', 'clients are') }) : none(a, 'No clients are connected.', '没有客户端在线。', 'No clients visible to you are connected.', '没有您可以查看的在线客户端。') }),
   h('form.tools.w12', { 'data-key': 'clients' + query + L('en', 'zh'), onsubmit: event => { event.preventDefault(); location.hash = link('clients', '', { find: new FormData(event.target).get('find') }); } }, h('label.field', {}, h('span', {}, L('Filter by client ID or consumer group', '客户端 id 包含，或消费组')), h('input', { type: 'search', name: 'find', value: query.get('find') || '' }))),
   a.items.length > 0 && h('div.w12', {}, table([{ en: 'Client', zh: '客户端', wide: true }, { en: 'State', zh: '状态' }, { en: 'Role', zh: '角色', wide: true }, { en: 'Delivered/s', zh: '投递/秒', num: true, less: true }, { en: 'Last seen', zh: '最后心跳', num: true }],
-    a.items.map(c => [[name(c.name), h('small.below', {}, origin(c))], c.leftAt ? state(c.left === 'silence' ? 'wrong' : 'rest', c.left === 'silence' ? L('timed out', '突然失联') : L('disconnected', '正常离开'), ' ', clock(Date.parse(c.leftAt))) : state('well', L('connected', '在线')), clientRole(c), c.leftAt ? '–' : rate(c.takenPerSecond), clock(Date.parse(c.lastHeard), true)]), L('Clients', '客户端'))),
+    a.items.map(c => [[name(c.name), h('small.below', {}, origin(c))], c.leftAt ? state(c.left === 'silence' ? 'wrong' : 'rest', c.left === 'silence' ? L('timed out', '突然失联') : L('disconnected', '正常离开'), ' ', clock(Date.parse(c.leftAt))) : state('well', L('connected', '在线')), clientRole(c), rate(c.leftAt || c.type === 'producer' ? 0 : c.takenPerSecond), clock(Date.parse(c.lastHeard), true)]), L('Clients', '客户端'))),
   a.all > a.items.length && listing('clients', query, a).pager(),
 ]);
