@@ -301,6 +301,7 @@ final class BrokerListenerWiring {
                 askedTransactions,
                 stored,
                 replica.rights,
+                replica.creationQuotas(),
                 ground.secret,
                 registration.registrar::whenTopicsRegistered,
                 new AdminDependencies.ProcessControls(

@@ -138,6 +138,10 @@ final class ReplicaWiring {
         timers = lifecycle.add("timers", new SystemTimeScheduler("client-timers-" + ground.self, ground.nanoClock));
     }
 
+    CreationQuotas creationQuotas() {
+        return new CreationQuotas(rights, quotas, state.topics(), state.progress(), ground.nanoClock);
+    }
+
     /**
      * Creates the components that serve requests while this replica is the Raft leader. Call this before {@link #run}
      * starts the Raft node, because those components must see every applied log entry.
@@ -160,7 +164,7 @@ final class ReplicaWiring {
                         node,
                         messageLog,
                         state,
-                        new CreationQuotas(rights, quotas, state.topics(), state.progress(), ground.nanoClock),
+                        creationQuotas(),
                         config.topics(),
                         config.groupExpiry(),
                         RetentionConfig.of(

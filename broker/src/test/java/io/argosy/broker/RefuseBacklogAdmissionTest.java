@@ -12,6 +12,7 @@ import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.CheckChangesRequest;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.DeleteTopicRequest;
@@ -94,9 +95,12 @@ class RefuseBacklogAdmissionTest {
         fill("changed");
         assertAccepted(seek(TENANT, to("changed", 0)));
 
+        assertThat(check(TENANT, toRefuse("changed")).get(0)).contains("of unread messages");
+        assertThat(check(Who.SUPERUSER, toRefuse("changed"))).isEmpty();
         assertRejected(alter(TENANT, toRefuse("changed")));
 
         assertAccepted(seek(TENANT, to("changed", 20)));
+        assertThat(check(TENANT, toRefuse("changed"))).isEmpty();
         assertAccepted(alter(TENANT, toRefuse("changed")));
     }
 
@@ -147,10 +151,32 @@ class RefuseBacklogAdmissionTest {
         assertAccepted(as(Who.SUPERUSER).undeleteTopic(undelete.build()).getStatus());
     }
 
+    @Test
+    void aCheckCountsTheBacklogsOfItsEarlierChanges() throws IOException {
+        for (String topic : List.of("first", "second")) {
+            fill(topic, 8);
+        }
+
+        assertThat(check(TENANT, toRefuse("second"))).isEmpty();
+        assertThat(check(TENANT, toRefuse("first"), toRefuse("second"))).containsOnlyKeys(1);
+    }
+
+    private static Map<Integer, String> check(Who who, AlterTopicRequest.Builder... changes) {
+        var request = CheckChangesRequest.newBuilder();
+        List.of(changes).forEach(change -> request.addChangesBuilder().setTopic(change));
+        var response = as(who).checkChanges(request.build());
+        assertAccepted(response.getStatus());
+        return response.getRejectionsMap();
+    }
+
     /** Sends 20 messages of 256 KiB to one queue. */
     private static void fill(String topic) throws IOException {
+        fill(topic, 20);
+    }
+
+    private static void fill(String topic, int messages) throws IOException {
         try (RemotingSocket producer = connect(Who.SUPERUSER)) {
-            for (int i = 0; i < 20; i++) {
+            for (int i = 0; i < messages; i++) {
                 var response = producer.call(SEND, sendFields(topic, "queueId", "0"), "x".repeat(256 << 10));
                 assertThat(response.code()).as(response.remark()).isZero();
             }

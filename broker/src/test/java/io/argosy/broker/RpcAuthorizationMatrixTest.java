@@ -19,6 +19,7 @@ import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.BuryMessageRequest;
 import io.argosy.proto.v1.ChangeStageRequest;
+import io.argosy.proto.v1.CheckChangesRequest;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.CountTimersRequest;
@@ -50,6 +51,7 @@ import io.argosy.proto.v1.ListTopicsRequest;
 import io.argosy.proto.v1.ListTransactionsRequest;
 import io.argosy.proto.v1.NoteKind;
 import io.argosy.proto.v1.NotedChange;
+import io.argosy.proto.v1.PlannedChange;
 import io.argosy.proto.v1.ProduceRequest;
 import io.argosy.proto.v1.PurgeTopicRequest;
 import io.argosy.proto.v1.RecallTimerRequest;
@@ -390,6 +392,12 @@ class RpcAuthorizationMatrixTest {
                 "ExplainMessage",
                 Needs.TO_DESCRIBE,
                 ExplainMessageRequest.newBuilder().setGroup(group));
+        operator(
+                rows,
+                "CheckChanges",
+                Needs.TO_MANAGE,
+                CheckChangesRequest.newBuilder()
+                        .addChanges(PlannedChange.newBuilder().setDeleteTopic(topic)));
         operator(rows, "ListDeleted", Needs.A_USER, Empty.newBuilder());
         operator(
                 rows,

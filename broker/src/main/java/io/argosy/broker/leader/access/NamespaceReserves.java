@@ -28,12 +28,15 @@ public record NamespaceReserves(Namespaces namespaces, Map<String, Long> limits)
     /** Reads the cluster settings. Unreadable settings count as having no namespaces. */
     public static NamespaceReserves of(ReplaceClusterSettings settings) {
         try {
-            ClusterSettings content = ClusterSettings.parseFrom(settings.content());
-            return new NamespaceReserves(Namespaces.of(content.getNamespacesList()), content.getNamespaceReservesMap());
+            return of(ClusterSettings.parseFrom(settings.content()));
         } catch (InvalidProtocolBufferException e) {
             log.error("cannot read the reserves of namespaces version={}", settings.version(), e);
             return NONE;
         }
+    }
+
+    public static NamespaceReserves of(ClusterSettings settings) {
+        return new NamespaceReserves(Namespaces.of(settings.getNamespacesList()), settings.getNamespaceReservesMap());
     }
 
     /** Returns the limit of the topic's namespace, or {@link TopicReserve#UNLIMITED} if there is none. */

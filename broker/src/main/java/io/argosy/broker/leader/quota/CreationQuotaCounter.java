@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -34,7 +35,10 @@ final class CreationQuotaCounter {
      * The names of the topics or consumer groups that are about to be created, each with the time when its creation was
      * last requested. These names count toward the quota as if they already existed.
      */
-    private final Map<String, Reservation> reserved = new HashMap<>();
+    private final Map<String, Reservation> reserved = new ConcurrentHashMap<>();
+
+    /** Whether a resource was deleted since the last recount. */
+    private volatile boolean outdated;
 
     private long existing;
     private OptionalLong listedNanos = OptionalLong.empty();
@@ -46,13 +50,7 @@ final class CreationQuotaCounter {
      * @return false if the new resource would exceed the limit
      */
     boolean reserve(String name, long limit, Supplier<Set<String>> listing, long nowNanos) {
-        return reserve(
-                name,
-                0,
-                1,
-                limit,
-                () -> listing.get().stream().collect(Collectors.toMap(each -> each, each -> 1L)),
-                nowNanos);
+        return reserve(name, 0, 1, limit, () -> oneEach(listing.get()), nowNanos);
     }
 
     /**
@@ -62,13 +60,8 @@ final class CreationQuotaCounter {
      */
     synchronized boolean reserve(
             String name, long current, long wanted, long limit, Supplier<Map<String, Long>> listing, long nowNanos) {
-        if (listedNanos.isEmpty() || nowNanos - listedNanos.getAsLong() >= LISTING_NANOS) {
-            Map<String, Long> amounts = listing.get();
-            existing = amounts.values().stream().mapToLong(Long::longValue).sum();
-            reserved.replaceAll((each, old) -> new Reservation(amounts.getOrDefault(each, 0L), old.wanted, old.nanos));
-            reserved.values()
-                    .removeIf(each -> each.counted >= each.wanted || nowNanos - each.nanos >= RESERVATION_NANOS);
-            listedNanos = OptionalLong.of(nowNanos);
+        if (outdated || listedNanos.isEmpty() || nowNanos - listedNanos.getAsLong() >= LISTING_NANOS) {
+            recount(listing, nowNanos);
         }
         Reservation before = reserved.getOrDefault(name, new Reservation(current, current, nowNanos));
         long used = existing
@@ -80,5 +73,32 @@ final class CreationQuotaCounter {
         }
         reserved.put(name, new Reservation(before.counted, Math.max(wanted, before.wanted), nowNanos));
         return true;
+    }
+
+    /** Stops counting a deleted resource. Does not block. */
+    void release(String name) {
+        reserved.remove(name);
+        outdated = true;
+    }
+
+    /** Recounts now, and returns the amounts by name, including the reserved ones. */
+    synchronized Map<String, Long> amounts(Supplier<Map<String, Long>> listing, long nowNanos) {
+        Map<String, Long> amounts = new HashMap<>(recount(listing, nowNanos));
+        reserved.forEach((name, reservation) -> amounts.put(name, reservation.wanted));
+        return amounts;
+    }
+
+    private Map<String, Long> recount(Supplier<Map<String, Long>> listing, long nowNanos) {
+        outdated = false;
+        Map<String, Long> amounts = listing.get();
+        existing = amounts.values().stream().mapToLong(Long::longValue).sum();
+        reserved.replaceAll((each, old) -> new Reservation(amounts.getOrDefault(each, 0L), old.wanted, old.nanos));
+        reserved.values().removeIf(each -> each.counted >= each.wanted || nowNanos - each.nanos >= RESERVATION_NANOS);
+        listedNanos = OptionalLong.of(nowNanos);
+        return amounts;
+    }
+
+    static Map<String, Long> oneEach(Set<String> names) {
+        return names.stream().collect(Collectors.toMap(each -> each, each -> 1L));
     }
 }

@@ -56,8 +56,7 @@ public record CreationQuotas(
             return Optional.empty();
         }
         AccessPermission counted = countedAs(resource, name);
-        boolean isTopic = counted.resource() == Resource.TOPIC;
-        Quota quota = isTopic ? Quota.TOPICS : Quota.GROUPS;
+        Quota quota = counted.resource() == Resource.TOPIC ? Quota.TOPICS : Quota.GROUPS;
         long limit = own.get().limit(quota);
         if (limit == 0 || !isNew(counted)) {
             return Optional.empty();
@@ -68,34 +67,62 @@ public record CreationQuotas(
         // thereby used up the quota.
         return fits || !isNew(counted)
                 ? Optional.empty()
-                : Optional.of(
-                        own.get().rejectCreation(quota, (isTopic ? "topic " : "consumer group ") + counted.name()));
+                : Optional.of(own.get().rejectCreation(quota, counted.name()));
     }
 
     @Override
     public Optional<BrokerError> reserveQueues(Supplier<AuthenticationResult> identity, String topic, int queueCount) {
-        AccessTable table = rights.table();
         int current = topics.topic(topic).map(TopicView::queueCount).orElse(0);
-        if (table.isOff() || table.isLogOnly() || queueCount <= current) {
+        long limit = queueCount <= current ? 0 : limit(identity, Quota.QUEUES);
+        if (limit == 0) {
             return Optional.empty();
         }
         String user = identity.get().user();
-        long configured =
-                quotas.of(identity).map(own -> own.limit(Quota.QUEUES)).orElse(0L);
-        if (configured == 0 && (!table.isActive(user) || table.allows(user, AccessPermission.MANAGE_CLUSTER))) {
-            return Optional.empty();
-        }
-        long limit = configured == 0 ? QUEUES_DEFAULT : configured;
         if (quotas.queuesOf(user)
                 .reserve(topic, current, queueCount, limit, () -> queuesOf(user), nanoClock.getAsLong())) {
             return Optional.empty();
         }
         quotas.countRejection(user, Quota.QUEUES);
-        return Optional.of(new BrokerError(
-                ErrorCode.FORBIDDEN,
-                "topic " + topic + " cannot have " + queueCount + " queues: user '" + user + "' would exceed its quota "
-                        + Quota.QUEUES.text(limit) + "; use fewer queues, delete unused topics permanently, or ask an"
-                        + " operator to run 'argosy user alter " + user + " --queues N'"));
+        return Optional.of(new BrokerError(ErrorCode.FORBIDDEN, queuesProblem(user, limit, topic, queueCount)));
+    }
+
+    static String queuesProblem(String user, long limit, String topic, int queueCount) {
+        return "topic " + topic + " cannot have " + queueCount + " queues: user '" + user + "' would exceed its quota "
+                + Quota.QUEUES.text(limit) + "; use fewer queues, delete unused topics permanently, or ask an"
+                + " operator to run 'argosy user alter " + user + " --queues N'";
+    }
+
+    /** Returns the limit that is enforced for the user; 0 if there is none. */
+    long limit(Supplier<AuthenticationResult> identity, Quota quota) {
+        AccessTable table = rights.table();
+        if (table.isOff() || table.isLogOnly()) {
+            return 0;
+        }
+        String user = identity.get().user();
+        long configured = quotas.of(identity).map(own -> own.limit(quota)).orElse(0L);
+        boolean hasDefault =
+                quota == Quota.QUEUES && table.isActive(user) && !table.allows(user, AccessPermission.MANAGE_CLUSTER);
+        return configured == 0 && hasDefault ? QUEUES_DEFAULT : configured;
+    }
+
+    /** Returns what counts toward the user's quota now, by name. The map is a mutable copy. */
+    Map<String, Long> amounts(AuthenticationResult identity, Quota quota) {
+        String user = identity.user();
+        if (quota == Quota.QUEUES) {
+            return quotas.queuesOf(user).amounts(() -> queuesOf(user), nanoClock.getAsLong());
+        }
+        Resource resource = quota == Quota.TOPICS ? Resource.TOPIC : Resource.GROUP;
+        return quotas.of(() -> identity)
+                .map(own -> own.names(quota))
+                .orElseGet(CreationQuotaCounter::new)
+                .amounts(() -> CreationQuotaCounter.oneEach(namesOf(user, resource)), nanoClock.getAsLong());
+    }
+
+    /** Makes the place of a deleted topic or consumer group available to the next request. Does not block. */
+    public void release(Resource resource, String name) {
+        (resource == Resource.TOPIC ? Stream.of(Quota.TOPICS, Quota.QUEUES) : Stream.of(Quota.GROUPS))
+                .flatMap(quotas::counters)
+                .forEach(counter -> counter.release(name));
     }
 
     /**
@@ -131,16 +158,20 @@ public record CreationQuotas(
         return counted.resource() == Resource.TOPIC ? isNewTopic(counted.name()) : isNewGroup(counted.name());
     }
 
-    private boolean isNewTopic(String name) {
+    boolean isNewTopic(String name) {
         return topics.topic(name).isEmpty() && ResourceNames.topicProblem(name).isEmpty();
     }
 
-    private boolean isNewGroup(String name) {
+    boolean isNewGroup(String name) {
         return !groups.exists(name)
                 && !ResourceNames.isToolGroup(name)
-                && topics.topic(ResourceNames.RETRY_PREFIX + name).isEmpty()
-                && topics.topic(ResourceNames.DEAD_LETTER_PREFIX + name).isEmpty()
+                && !hasOwnTopic(name)
                 && ResourceNames.groupProblem(name).isEmpty();
+    }
+
+    boolean hasOwnTopic(String group) {
+        return topics.topic(ResourceNames.RETRY_PREFIX + group).isPresent()
+                || topics.topic(ResourceNames.DEAD_LETTER_PREFIX + group).isPresent();
     }
 
     private Set<String> namesOf(String user, Resource resource) {

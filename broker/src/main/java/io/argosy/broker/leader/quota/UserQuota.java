@@ -65,13 +65,16 @@ public final class UserQuota {
      * Returns the error for a new topic or consumer group that would exceed the quota. Unlike the error of
      * {@link #reject}, it is not retriable.
      */
-    BrokerError rejectCreation(Quota quota, String what) {
+    BrokerError rejectCreation(Quota quota, String name) {
         count(quota).rejected().run();
-        return new BrokerError(
-                ErrorCode.FORBIDDEN,
-                what + " cannot be created: user '" + user + "' has reached its quota " + quota.text(limit(quota))
-                        + "; delete unused ones, or ask an operator to run 'argosy user alter " + user + " --"
-                        + quota.label() + " N'");
+        return new BrokerError(ErrorCode.FORBIDDEN, creationProblem(user, quota, limit(quota), name));
+    }
+
+    static String creationProblem(String user, Quota quota, long limit, String name) {
+        return (quota == Quota.TOPICS ? "topic " : "consumer group ") + name + " cannot be created: user '" + user
+                + "' has reached its quota " + quota.text(limit)
+                + "; delete unused ones, or ask an operator to run 'argosy user alter " + user + " --"
+                + quota.label() + " N'";
     }
 
     /** Returns the exhausted rate quota with the longest wait; empty if messages may pass now. */

@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -110,6 +111,13 @@ public final class UserQuotaRegistry {
 
     CreationQuotaCounter queuesOf(String user) {
         return queues.computeIfAbsent(user, any -> new CreationQuotaCounter());
+    }
+
+    /** Returns the counters of all users for the quota on topics, consumer groups or queues. */
+    Stream<CreationQuotaCounter> counters(Quota quota) {
+        return quota == Quota.QUEUES
+                ? queues.values().stream()
+                : users.values().stream().map(own -> own.names(quota));
     }
 
     void countRejection(String user, Quota quota) {

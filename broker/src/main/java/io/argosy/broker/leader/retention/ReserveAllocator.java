@@ -85,10 +85,9 @@ public final class ReserveAllocator {
         return new ReservePool(bytes == UNMEASURED ? TopicLimits.RESERVE_BYTES_MAX : bytes, namespaces);
     }
 
-    /** Measures all topics now, and returns {@link ReservePool#savableBytes}. */
-    public long savableBytes(TopicView topic, long reserveBytes) {
-        return new ReservePool(poolBytes(), namespaces)
-                .savableBytes(topic, reserveBytes, backlogs.all(), overflowBytes());
+    /** Returns {@link ReservePool#savableBytes} for the given backlogs of all topics. */
+    public long savableBytes(TopicView topic, long reserveBytes, List<TopicBacklog> all) {
+        return new ReservePool(poolBytes(), namespaces).savableBytes(topic, reserveBytes, all, overflowBytes());
     }
 
     private long overflowBytes() {

@@ -36,6 +36,19 @@ public record TopicBacklog(
         firstUnreadOffsets = Map.copyOf(firstUnreadOffsets);
     }
 
+    /** Returns the same measurements for a topic whose settings have changed. */
+    public TopicBacklog withTopic(TopicView changed) {
+        return new TopicBacklog(
+                changed,
+                storedBytes,
+                unreadBytes,
+                unreadLogBytes,
+                lowerBound,
+                firstUnreadOffsets,
+                slowestGroup,
+                oldestUnreadLogIndex);
+    }
+
     /** Returns whether the topic has unread messages, including those that the sizes leave out. */
     public boolean hasUnread() {
         return !firstUnreadOffsets.isEmpty();

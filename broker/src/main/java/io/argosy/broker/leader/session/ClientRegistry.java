@@ -37,6 +37,7 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The clients that this replica knows: those connected to it and, on the leader, those that other replicas report. This
@@ -511,6 +512,15 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
             }
         });
         return found;
+    }
+
+    /** Returns whether a live client has announced that it subscribes or publishes to the topic. */
+    public boolean isAnnounced(String topic) {
+        return clients.values().stream()
+                .filter(this::isAlive)
+                .anyMatch(client -> client.writesElsewhere.names().contains(topic)
+                        || Stream.concat(client.reads.stream(), client.writes.stream())
+                                .anyMatch(list -> list.filters().containsKey(topic)));
     }
 
     /** Returns the consumer group of the client with this {@link ClientKey}; empty if the client is unknown. */

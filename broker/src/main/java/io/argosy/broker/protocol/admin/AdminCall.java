@@ -95,20 +95,24 @@ final class AdminCall<A> {
 
     /** Rejects the request and returns true if creating the topic or consumer group would exceed the user's quota. */
     boolean exceedsQuota(Resource resource, String name) {
-        return failsPrecondition(dependencies
+        return exceeds(dependencies
                 .leading()
                 .uses()
-                .reserve(() -> new AuthenticationResult(operator.user(), ""), resource, name)
-                .map(BrokerError::text));
+                .reserve(() -> new AuthenticationResult(operator.user(), ""), resource, name));
     }
 
     /** Rejects the request and returns true if giving the topic this number of queues would exceed the user's quota. */
     boolean exceedsQueueQuota(String topic, int queueCount) {
-        return failsPrecondition(dependencies
+        return exceeds(dependencies
                 .leading()
                 .uses()
-                .reserveQueues(() -> new AuthenticationResult(operator.user(), ""), topic, queueCount)
-                .map(BrokerError::text));
+                .reserveQueues(() -> new AuthenticationResult(operator.user(), ""), topic, queueCount));
+    }
+
+    /** Only the leader rejects, because a follower may still count a resource that was just deleted. */
+    private boolean exceeds(Optional<BrokerError> quota) {
+        quota.ifPresent(error -> onLeader(() -> end(AdminResponses.failedPrecondition(error.text()))));
+        return quota.isPresent();
     }
 
     /**

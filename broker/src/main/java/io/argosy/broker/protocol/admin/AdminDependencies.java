@@ -4,6 +4,7 @@ import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.broker.leader.consume.ConsumeService;
 import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.leader.quota.CreationQuotas;
 import io.argosy.broker.leader.timer.TransactionCheckProgress;
 import io.argosy.broker.log.search.MessageHistory;
 import io.argosy.broker.log.search.MessageSearch;
@@ -43,6 +44,7 @@ public record AdminDependencies(
         TransactionCheckProgress askedTransactions,
         MessageLookup messages,
         ClientAuthorizer rights,
+        CreationQuotas quotas,
         ClusterSecret cluster,
         Executor afterRegistration,
         ProcessControls controls) {

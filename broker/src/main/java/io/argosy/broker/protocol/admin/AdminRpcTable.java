@@ -104,6 +104,10 @@ final class AdminRpcTable {
                 topic(Action.DESCRIBE, DescribeTopicRequest::getName),
                 topics::describeTopic);
         unaudited(AdminGrpc.getListTopicsMethod(), RequiredAccess.nothing(), topics::listTopics);
+        unaudited(
+                AdminGrpc.getCheckChangesMethod(),
+                RequiredAccess.rights(ChangeSimulation::permissions),
+                atLeader((request, call) -> ChangeSimulation.check(parts, clock, request, call)));
 
         UndeleteHandler deleted = new UndeleteHandler(parts, clock);
         // The list of deleted resources is served by the leader, because a follower may not have applied the latest

@@ -124,6 +124,7 @@ record ClusterSettingsHandler(AdminDependencies parts, InstantSource clock) {
                 .setUser(operator.user())
                 .setSuperuser(operator.isSuperuser())
                 .setAccess(settings.getAccess())
+                .setFeatureLevel(parts.state().features().current())
                 .addAllGrants(settings.getGrantsList().stream()
                         .filter(grant -> grant.getUser().equals(operator.user())
                                 || grant.getUser().equals(AccessTable.EVERYONE))

@@ -28,6 +28,7 @@ import io.argosy.proto.v1.ListGroupsResponse;
 import io.argosy.proto.v1.PausedGroup;
 import io.argosy.proto.v1.RefusedFilter;
 import io.argosy.server.session.ClientKey;
+import io.argosy.wire.access.AccessPermission.Resource;
 import io.grpc.Context;
 import java.time.InstantSource;
 import java.util.Comparator;
@@ -241,14 +242,15 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
             return;
         }
         long untilMillis = call.deletedUntil(request.getForGood(), clock.millis());
-        parts.consuming()
-                .deleteGroup(
-                        name,
-                        untilMillis,
-                        outcome -> call.respond(DeleteGroupResponse.newBuilder()
-                                .setStatus(AdminResponses.ofGroupChange(outcome, "argosy group list"))
-                                .setUntilMillis(outcome.isDone() ? untilMillis : 0)
-                                .build()));
+        parts.consuming().deleteGroup(name, untilMillis, outcome -> {
+            if (outcome.isDone()) {
+                parts.quotas().release(Resource.GROUP, name);
+            }
+            call.respond(DeleteGroupResponse.newBuilder()
+                    .setStatus(AdminResponses.ofGroupChange(outcome, "argosy group list"))
+                    .setUntilMillis(outcome.isDone() ? untilMillis : 0)
+                    .build());
+        });
     }
 
     /** Rejects the request and returns true if the consumer group has, or may have, connected members. */

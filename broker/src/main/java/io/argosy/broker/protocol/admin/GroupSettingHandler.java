@@ -64,6 +64,11 @@ record GroupSettingHandler(AdminDependencies parts, InstantSource clock) {
                         .build());
     }
 
+    /** Returns why the leader would reject the settings in the request, or empty if it would accept them. */
+    Optional<String> settingsProblem(ConfigureGroupRequest request) {
+        return problem(request).or(() -> startProblem(request.getName(), settings(request)));
+    }
+
     /**
      * Returns why the consumer group's start position (earliest or latest) cannot be changed, or empty if it can. Only
      * the leader knows the consumers, so a follower returns empty and leaves the check to the leader.

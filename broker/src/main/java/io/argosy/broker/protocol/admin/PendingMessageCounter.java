@@ -30,7 +30,10 @@ record PendingMessageCounter(PendingMessageTable waiting, int looksMax) {
     record TopicCounts(long messages, long transactions, boolean more) {}
 
     TopicCounts ofTopic(int topicId) {
-        if (waiting.totals().messages() == 0) {
+        long withKnownTopic = waiting.totalsByTopic().values().stream()
+                .mapToLong(PendingMessageTable.Totals::messages)
+                .sum();
+        if (!waiting.totalsByTopic().containsKey(topicId) && waiting.totals().messages() <= withKnownTopic) {
             return new TopicCounts(0, 0, false);
         }
         LongAdder messages = new LongAdder();

@@ -3,26 +3,33 @@ package io.argosy.broker.protocol.admin;
 import io.argosy.broker.leader.retention.ByteSizes;
 import io.argosy.broker.leader.retention.TopicBacklog;
 import io.argosy.broker.state.command.FullLogPolicy;
-import io.argosy.broker.state.command.TopicReserve;
-import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.AccessPermission.Resource;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * Checks the admin requests that raise a {@code refuse} topic's unread bytes beyond its reserve. A backlog that cannot be
  * saved blocks the trim for all topics, so only a caller that may manage the cluster can create one. Each method returns
  * the reason to reject the request. Call them on the leader; they may block on the state store.
+ *
+ * @param backlogs returns the backlogs of all topics
  */
-record RefuseBacklogAdmission(AdminDependencies parts, AdminCaller caller) {
+record RefuseBacklogAdmission(AdminDependencies parts, AdminCaller caller, Supplier<List<TopicBacklog>> backlogs) {
 
-    Optional<String> alterProblem(TopicView topic, TopicSettings change) {
-        long reserveBytes = change.reserve().map(TopicReserve::bytes).orElse(topic.reserveBytes());
+    /** Checks against the current state. */
+    RefuseBacklogAdmission(AdminDependencies parts, AdminCaller caller) {
+        this(parts, caller, () -> parts.leading().backlogs().all());
+    }
+
+    /** The arguments after the topic are its settings after the change. */
+    Optional<String> alterProblem(TopicView topic, FullLogPolicy whenFull, long reserveBytes) {
         boolean raises = !topic.rejectsWhenFull() || reserveBytes < topic.reserveBytes();
-        return raises && appliesTo(change.whenFull().orElse(topic.whenFull()))
+        return raises && appliesTo(whenFull)
                 ? problem(parts.leading().backlogs().of(topic), reserveBytes, "Consume or skip messages first, or ask")
                 : Optional.empty();
     }
@@ -49,7 +56,10 @@ record RefuseBacklogAdmission(AdminDependencies parts, AdminCaller caller) {
     }
 
     private Optional<String> problem(TopicBacklog after, long reserveBytes, String nextStep) {
-        long limitBytes = parts.leading().reserves().savableBytes(after.topic(), reserveBytes);
+        if (after.unreadBytes() == 0) {
+            return Optional.empty();
+        }
+        long limitBytes = parts.leading().reserves().savableBytes(after.topic(), reserveBytes, backlogs.get());
         return after.unreadBytes() <= limitBytes
                 ? Optional.empty()
                 : Optional.of("topic " + after.topic().name() + " would have " + ByteSizes.format(after.unreadBytes())

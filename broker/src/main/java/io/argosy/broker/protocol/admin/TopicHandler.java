@@ -3,6 +3,7 @@ package io.argosy.broker.protocol.admin;
 import static io.argosy.broker.protocol.admin.DelayedMessageHandler.LOOKUPS_MAX;
 
 import io.argosy.broker.leader.retention.SpaceReporter;
+import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.protocol.admin.PendingMessageCounter.TopicCounts;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
@@ -68,7 +69,7 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
 
     private static final int SPREAD_BYTES_MAX = 1 << 20;
 
-    private static final AdminStatus TOO_MANY_QUEUES = AdminResponses.failedPrecondition(
+    static final AdminStatus TOO_MANY_QUEUES = AdminResponses.failedPrecondition(
             "the broker group has reached its maximum number of queues: delete unused topics, or use"
                     + " another broker group");
 
@@ -161,7 +162,7 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
                 this::created);
     }
 
-    private static Optional<String> spreadProblem(SpreadTopicRequest request) {
+    static Optional<String> spreadProblem(SpreadTopicRequest request) {
         if (TopicProtoConverter.type(request.getLike().getType()).equals(Optional.of(TopicType.FIFO))) {
             return Optional.of("a FIFO topic must be hosted on one broker group, because order is not preserved across"
                     + " broker groups");
@@ -280,7 +281,10 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
         var admission = new RefuseBacklogAdmission(parts, call.caller());
         call.onLeader(() -> {
             Optional<TopicView> topic = parts.topics().topic(request.getName());
-            if (!call.failsPrecondition(topic.flatMap(found -> admission.alterProblem(found, settings)))) {
+            if (!call.failsPrecondition(topic.flatMap(found -> admission.alterProblem(
+                    found,
+                    settings.whenFull().orElse(found.whenFull()),
+                    settings.reserveBytesOr(found.reserveBytes()))))) {
                 call.change(configure, TopicCommandOutcome.class, outcome -> altered(outcome, now, tooOld));
             }
         });
@@ -311,10 +315,12 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
     void deleteTopic(DeleteTopicRequest request, AdminCall<DeleteTopicResponse> call) {
         long now = clock.millis();
         long untilMillis = call.deletedUntil(request.getForGood(), now);
-        call.change(
-                new DeleteTopic(now, request.getName(), untilMillis),
-                TopicCommandOutcome.class,
-                outcome -> deleted(outcome, untilMillis));
+        call.change(new DeleteTopic(now, request.getName(), untilMillis), TopicCommandOutcome.class, outcome -> {
+            if (outcome instanceof TopicCommandOutcome.Deleted) {
+                parts.quotas().release(Resource.TOPIC, request.getName());
+            }
+            return deleted(outcome, untilMillis);
+        });
     }
 
     private DeleteTopicResponse deleted(TopicCommandOutcome outcome, long untilMillis) {
@@ -361,6 +367,14 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
     }
 
     void describeTopic(DescribeTopicRequest request, AdminCall<DescribeTopicResponse> call) {
+        if (request.getWithClients()) {
+            call.onLeader(() -> describe(request, call));
+        } else {
+            describe(request, call);
+        }
+    }
+
+    private void describe(DescribeTopicRequest request, AdminCall<DescribeTopicResponse> call) {
         Optional<TopicView> found = parts.topics().topic(request.getName());
         if (found.isEmpty()) {
             call.end(noSuchTopic(request.getName()));
@@ -378,7 +392,15 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
                     .setMaxOffset(parts.state().queues().maxOffset(topic.topicId(), queueId)));
         }
         if (request.getWithUse()) {
-            addUse(topic, response);
+            addUse(topic, request.getWithClients() ? topic.queueCount() : QUEUES_LOOKED_AT_MAX, response);
+        }
+        if (request.getWithClients()) {
+            ClientRegistry clients = parts.leading().clients();
+            response.setHasClients(clients.isAnnounced(topic.name())
+                    || !clients.pulling(
+                                    topic.name(),
+                                    group -> parts.state().progress().hasProgress(group, topic.topicId()))
+                            .isEmpty());
         }
         if (request.getWithReaders()) {
             AdminCaller operator = AdminCaller.current();
@@ -404,13 +426,13 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
         });
     }
 
-    private void addUse(TopicView topic, DescribeTopicResponse.Builder response) {
+    private void addUse(TopicView topic, int queuesMax, DescribeTopicResponse.Builder response) {
         AdminCaller operator = AdminCaller.current();
         parts.state().progress().readers(topic.topicId()).stream()
                 .map(Subscriber::group)
                 .filter(operator::seesGroup)
                 .forEach(response::addConsumerGroups);
-        IntStream.range(0, Math.min(topic.queueCount(), QUEUES_LOOKED_AT_MAX))
+        IntStream.range(0, Math.min(topic.queueCount(), queuesMax))
                 .mapToObj(queueId -> parts.state().queues().newestMillis(topic.topicId(), queueId))
                 .flatMapToLong(OptionalLong::stream)
                 .max()

@@ -2,25 +2,38 @@ package io.argosy.broker.protocol.admin;
 
 import io.argosy.broker.leader.access.NamespaceReserves;
 import io.argosy.broker.leader.retention.ByteSizes;
-import io.argosy.broker.leader.retention.ReserveAllocator;
 import io.argosy.broker.state.command.TopicReserve;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.topic.TopicCommandOutcome.ReserveTooLarge;
 import io.argosy.broker.state.topic.TopicLimits;
+import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.wire.access.AccessPermission;
 import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.AccessPermission.Resource;
 import io.argosy.wire.name.ShellQuoting;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
-/** Checks the reserve in a request that creates, alters or spreads a topic. */
-record TopicReserveAdmission(AdminDependencies parts) {
+/**
+ * Checks the reserve in a request that creates, alters or spreads a topic.
+ *
+ * @param reserved returns the sums of the reserves, as {@link TopicTable#reservedByPrefix} does
+ */
+record TopicReserveAdmission(
+        AdminDependencies parts, Supplier<NamespaceReserves> namespaces, Supplier<Map<String, Long>> reserved) {
+
+    /** Checks against the current state. */
+    TopicReserveAdmission(AdminDependencies parts) {
+        this(
+                parts,
+                () -> parts.leading().reserves().namespaces(),
+                () -> parts.topics().reservedByPrefix());
+    }
 
     /**
      * Returns the permissions that such a request needs. A larger reserve leaves less of the pool for all other topics.
@@ -32,7 +45,7 @@ record TopicReserveAdmission(AdminDependencies parts) {
         AccessPermission manageTopic = new AccessPermission(Action.MANAGE, Resource.TOPIC, topic, false);
         boolean raises = reserveBytes
                 > parts.topics().topic(topic).map(TopicView::reserveBytes).orElse(0L);
-        return raises && parts.leading().reserves().namespaces().limitBytes(topic) == TopicReserve.UNLIMITED
+        return raises && namespaces.get().limitBytes(topic) == TopicReserve.UNLIMITED
                 ? List.of(manageTopic, AccessPermission.MANAGE_CLUSTER)
                 : List.of(manageTopic);
     }
@@ -46,11 +59,7 @@ record TopicReserveAdmission(AdminDependencies parts) {
     void admit(String topic, boolean requested, long bytes, AdminCall<?> call, Consumer<Optional<TopicReserve>> then) {
         if (!requested) {
             then.accept(Optional.empty());
-        } else if (bytes < 0 || bytes > TopicLimits.RESERVE_BYTES_MAX) {
-            call.end(AdminResponses.invalid(
-                    "a reserve must be at most " + ByteSizes.format(TopicLimits.RESERVE_BYTES_MAX) + ", not "
-                            + Long.toUnsignedString(bytes) + " bytes"));
-        } else {
+        } else if (!call.isInvalid(rangeProblem(bytes))) {
             call.onLeader(() -> {
                 if (!call.lacks(Feature.RESERVES)) {
                     then.accept(Optional.of(withLimits(topic, bytes)));
@@ -59,23 +68,32 @@ record TopicReserveAdmission(AdminDependencies parts) {
         }
     }
 
+    static Optional<String> rangeProblem(long bytes) {
+        return bytes < 0 || bytes > TopicLimits.RESERVE_BYTES_MAX
+                ? Optional.of("a reserve must be at most " + ByteSizes.format(TopicLimits.RESERVE_BYTES_MAX) + ", not "
+                        + Long.toUnsignedString(bytes) + " bytes")
+                : Optional.empty();
+    }
+
     /** The state machine adds up the reserves as they are set, so the pool is extended by the parts without effect. */
     private TopicReserve withLimits(String topic, long bytes) {
-        ReserveAllocator reserves = parts.leading().reserves();
         return new TopicReserve(
                 bytes,
-                reserves.poolBytes() + bytesAboveNamespaceLimits(),
-                reserves.namespaces().limitBytes(topic));
+                parts.leading().reserves().poolBytes() + bytesAboveNamespaceLimits(),
+                namespaces.get().limitBytes(topic));
     }
 
     private long bytesAboveNamespaceLimits() {
-        NamespaceReserves namespaces = parts.leading().reserves().namespaces();
-        Map<String, Long> left = new HashMap<>(namespaces.limits());
-        parts.topics()
-                .withReserve()
-                .forEach(topic -> left.computeIfPresent(
-                        namespaces.namespaces().of(topic.name()), (namespace, bytes) -> bytes - topic.reserveBytes()));
-        return left.values().stream().mapToLong(bytes -> Math.max(0, -bytes)).sum();
+        Map<String, Long> sums = reserved.get();
+        return namespaces.get().limits().entrySet().stream()
+                .mapToLong(limit -> Math.max(0, sums.getOrDefault(limit.getKey(), 0L) - limit.getValue()))
+                .sum();
+    }
+
+    /** Returns the error that a change of the topic's reserve would get from the state machine. */
+    Optional<String> fitProblem(String topic, long currentBytes, long bytes) {
+        return TopicTable.reserveProblem(topic, currentBytes, withLimits(topic, bytes), reserved)
+                .map(tooLarge -> rejection(tooLarge).getMessage());
     }
 
     /**
@@ -88,7 +106,7 @@ record TopicReserveAdmission(AdminDependencies parts) {
         }
         TopicReserve wanted = withLimits(name, deleted.reserveBytes());
         boolean leavesLimit = wanted.namespaceBytes() == TopicReserve.UNLIMITED
-                && parts.leading().reserves().namespaces().limitBytes(deleted.name()) != TopicReserve.UNLIMITED;
+                && namespaces.get().limitBytes(deleted.name()) != TopicReserve.UNLIMITED;
         Optional<String> problem = leavesLimit
                 ? Optional.of(
                         "the new name would take its reserve out of its namespace. Choose a name in that namespace")

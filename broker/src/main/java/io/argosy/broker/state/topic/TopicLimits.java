@@ -20,6 +20,9 @@ public final class TopicLimits {
     /** The largest reserve of a topic or namespace, which is also the largest size of the reserve pool. */
     public static final long RESERVE_BYTES_MAX = 16L << 30;
 
+    /** The most changes in one {@code CheckChanges} request. The check of a change can scan all topics. */
+    public static final int CHECKED_CHANGES_MAX = 10_000;
+
     private TopicLimits() {}
 
     /** Validates a queue count and a retention, and returns an error message; empty if both are valid. */

@@ -31,6 +31,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -42,6 +43,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -193,18 +196,31 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
      * @param name the name of an existing or new topic
      */
     public Optional<TopicCommandOutcome.ReserveTooLarge> reserveProblem(String name, TopicReserve wanted) {
-        if (wanted.bytes() <= topic(name).map(TopicView::reserveBytes).orElse(0L)) {
+        return reserveProblem(
+                name, topic(name).map(TopicView::reserveBytes).orElse(0L), wanted, this::reservedByPrefix);
+    }
+
+    /** Returns the sum of the topics' reserves for each {@link Namespaces#prefixOf prefix}. Scans all topics. */
+    public Map<String, Long> reservedByPrefix() {
+        return withReserve().stream()
+                .collect(Collectors.toMap(
+                        topic -> Namespaces.prefixOf(topic.name()), TopicView::reserveBytes, Long::sum));
+    }
+
+    /**
+     * Applies the rule of {@link #reserveProblem(String, TopicReserve)} to any state.
+     *
+     * @param reservedByPrefix returns the sums of the reserves, which include the topic's {@code currentBytes}
+     */
+    public static Optional<TopicCommandOutcome.ReserveTooLarge> reserveProblem(
+            String name, long currentBytes, TopicReserve wanted, Supplier<Map<String, Long>> reservedByPrefix) {
+        if (wanted.bytes() <= currentBytes) {
             return Optional.empty();
         }
+        Map<String, Long> reserved = reservedByPrefix.get();
         String namespace = Namespaces.prefixOf(name);
-        long inPool = 0;
-        long inNamespace = 0;
-        for (TopicView other : withReserve()) {
-            if (!other.name().equals(name)) {
-                inPool += other.reserveBytes();
-                inNamespace += Namespaces.prefixOf(other.name()).equals(namespace) ? other.reserveBytes() : 0;
-            }
-        }
+        long inPool = reserved.values().stream().mapToLong(Long::longValue).sum() - currentBytes;
+        long inNamespace = reserved.getOrDefault(namespace, 0L) - currentBytes;
         // Report the limit that leaves less room.
         var tightest = wanted.namespaceBytes() - inNamespace < wanted.poolBytes() - inPool
                 ? new TopicCommandOutcome.ReserveTooLarge(

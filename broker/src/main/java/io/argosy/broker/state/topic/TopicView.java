@@ -96,6 +96,23 @@ public record TopicView(
         return deletedUntilMillis != 0;
     }
 
+    /** Returns a copy with other values for the settings that decide how much space the topic takes. */
+    public TopicView withSpace(int newQueueCount, FullLogPolicy newWhenFull, long newReserveBytes) {
+        return new TopicView(
+                name,
+                topicId,
+                newQueueCount,
+                retention,
+                newWhenFull,
+                type,
+                permission,
+                groupQueues,
+                changedMillis,
+                oldRetention,
+                deletedUntilMillis,
+                newReserveBytes);
+    }
+
     TopicView deletedUntil(long millis) {
         return with(name, changedMillis, millis);
     }

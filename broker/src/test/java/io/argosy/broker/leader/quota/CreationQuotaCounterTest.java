@@ -46,6 +46,20 @@ final class CreationQuotaCounterTest {
     }
 
     @Test
+    void aReleasedNameFreesItsPlaceAtOnceWhetherItWasListedOrOnlyReserved() {
+        existing.add("listed");
+        assertThat(reserve("reserved", 0)).isTrue();
+
+        existing.clear();
+        names.release("listed");
+        names.release("reserved");
+
+        assertThat(reserve("a", 1)).isTrue();
+        assertThat(reserve("b", 2)).isTrue();
+        assertThat(reserve("c", 3)).isFalse();
+    }
+
+    @Test
     void aReservationExpiresUnlessItsNameIsStillInUse() {
         assertThat(reserve("failed", 0)).isTrue();
         assertThat(reserve("in use", 0)).isTrue();

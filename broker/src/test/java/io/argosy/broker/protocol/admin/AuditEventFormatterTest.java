@@ -82,6 +82,7 @@ class AuditEventFormatterTest {
                         "DescribeLeft",
                         "ListTopics",
                         "ListDeleted",
+                        "CheckChanges",
                         "ListGroups",
                         "ListClients",
                         "ListDeadLetters",

@@ -5,6 +5,9 @@ import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
 import io.argosy.broker.LoneLeader;
 import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.leader.quota.CreationQuotas;
+import io.argosy.broker.leader.quota.QuotaMeter;
+import io.argosy.broker.leader.quota.UserQuotaRegistry;
 import io.argosy.broker.leader.timer.TransactionCheckProgress;
 import io.argosy.proto.v1.ReloadResponse;
 import io.argosy.raft.RaftNode;
@@ -45,6 +48,8 @@ final class WatchedParts implements AutoCloseable {
     /** @param folder for files that the parts need */
     WatchedParts(Path folder) throws IOException {
         leader = new LoneLeader(ALLOW_ALL, folder);
+        var rights = new ClientAuthorizer(SECRET, CLOCK, () -> 0);
+        var quotas = new UserQuotaRegistry((user, quota) -> new QuotaMeter.Counts(() -> {}, () -> {}), () -> 0);
         parts = new AdminDependencies(
                 "g1",
                 watched(RaftNode.class, Optional.of(leader.raft())),
@@ -54,7 +59,9 @@ final class WatchedParts implements AutoCloseable {
                 new ReplicaStopReasonExchange(CLOCK),
                 watched(TransactionCheckProgress.class, Optional.empty()),
                 watched(AdminDependencies.MessageLookup.class, Optional.empty()),
-                new ClientAuthorizer(SECRET, CLOCK, () -> 0),
+                rights,
+                new CreationQuotas(
+                        rights, quotas, leader.state().topics(), leader.state().progress(), () -> 0),
                 SECRET,
                 awaitingRegistration::add,
                 new AdminDependencies.ProcessControls(

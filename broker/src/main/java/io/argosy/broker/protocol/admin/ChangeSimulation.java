@@ -1,0 +1,221 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.leader.access.NamespaceReserves;
+import io.argosy.broker.leader.quota.CreationQuotaForecast;
+import io.argosy.broker.leader.retention.TopicBacklog;
+import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.topic.TopicLimits;
+import io.argosy.broker.state.topic.TopicTable;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.CheckChangesRequest;
+import io.argosy.proto.v1.CheckChangesResponse;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.PlannedChange;
+import io.argosy.proto.v1.SpreadTopicRequest;
+import io.argosy.proto.v1.TopicReader;
+import io.argosy.wire.access.AccessPermission;
+import io.argosy.wire.access.AccessPermission.Action;
+import io.argosy.wire.access.AccessPermission.Resource;
+import io.argosy.wire.name.Namespaces;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles {@code CheckChanges}: applies the limits that depend on the leader's state to a sequence of changes, on a copy
+ * of that state. An instance serves one request. A topic that the sequence creates must not occur in it again.
+ */
+final class ChangeSimulation {
+
+    private final AdminDependencies parts;
+    private final AdminCaller caller;
+    private final GroupSettingHandler groups;
+    private final CreationQuotaForecast quotas;
+    private final TopicReserveAdmission reserves;
+
+    /** The topics that exist now and are not deleted yet, with their planned settings. */
+    private final Map<String, TopicView> topics = new HashMap<>();
+
+    private final Map<String, Long> reservedByPrefix = new HashMap<>();
+    private final Set<String> deletedGroups = new HashSet<>();
+    private long queues;
+    private @Nullable List<TopicBacklog> measured;
+
+    private ChangeSimulation(
+            AdminDependencies parts, InstantSource clock, AdminCaller caller, Optional<ClusterSettings> planned) {
+        this.parts = parts;
+        this.caller = caller;
+        this.groups = new GroupSettingHandler(parts, clock);
+        this.quotas = new CreationQuotaForecast(parts.quotas(), caller.user(), planned);
+        NamespaceReserves namespaces =
+                planned.map(NamespaceReserves::of).orElseGet(parts.leading().reserves()::namespaces);
+        this.reserves = new TopicReserveAdmission(parts, () -> namespaces, () -> reservedByPrefix);
+        for (TopicView topic : parts.topics().all()) {
+            topics.put(topic.name(), topic);
+            count(topic.name(), topic.queueCount(), topic.reserveBytes());
+        }
+    }
+
+    static List<AccessPermission> permissions(CheckChangesRequest request) {
+        return request.getChangesList().stream()
+                .flatMap(ChangeSimulation::permissions)
+                .toList();
+    }
+
+    private static Stream<AccessPermission> permissions(PlannedChange change) {
+        return switch (change.getChangeCase()) {
+            case TOPIC -> manage(Resource.TOPIC, change.getTopic().getName());
+            case SPREAD ->
+                Stream.concat(
+                        manage(Resource.TOPIC, change.getSpread().getName()),
+                        change.getSpread().getReadersList().stream()
+                                .map(reader ->
+                                        AccessPermission.to(Action.DESCRIBE, Resource.GROUP, reader.getGroup())));
+            case GROUP -> manage(Resource.GROUP, change.getGroup().getName());
+            case DELETE_TOPIC -> manage(Resource.TOPIC, change.getDeleteTopic());
+            case DELETE_GROUP -> manage(Resource.GROUP, change.getDeleteGroup());
+            case CHANGE_NOT_SET -> Stream.empty();
+        };
+    }
+
+    private static Stream<AccessPermission> manage(Resource resource, String name) {
+        return Stream.of(AccessPermission.to(Action.MANAGE, resource, name));
+    }
+
+    static void check(
+            AdminDependencies parts,
+            InstantSource clock,
+            CheckChangesRequest request,
+            AdminCall<CheckChangesResponse> call) {
+        Optional<ClusterSettings> planned = Optional.of(request.getSettings()).filter(any -> request.hasSettings());
+        if (call.isInvalid(Optional.of("at most " + TopicLimits.CHECKED_CHANGES_MAX + " changes can be checked at once")
+                        .filter(any -> request.getChangesCount() > TopicLimits.CHECKED_CHANGES_MAX))
+                || call.isInvalid(planned.flatMap(settings -> settingsProblem(settings, call.caller())))
+                || call.failsPrecondition(parts.leading().proposals().fence().problem())) {
+            return;
+        }
+        ChangeSimulation simulation = new ChangeSimulation(parts, clock, call.caller(), planned);
+        var response = CheckChangesResponse.newBuilder().setStatus(AdminResponses.OK);
+        for (int i = 0; i < request.getChangesCount(); i++) {
+            int index = i;
+            simulation.apply(request.getChanges(i)).ifPresent(problem -> response.putRejections(index, problem));
+        }
+        call.respond(response.build());
+    }
+
+    private static Optional<String> settingsProblem(ClusterSettings settings, AdminCaller caller) {
+        return caller.isSuperuser()
+                ? settings.getNamespaceReservesMap().values().stream()
+                        .flatMap(bytes -> TopicReserveAdmission.rangeProblem(bytes).stream())
+                        .findFirst()
+                : Optional.of("only a superuser can check changes against other cluster settings");
+    }
+
+    /** Makes the change in the copy, or returns why it would be rejected. */
+    private Optional<String> apply(PlannedChange change) {
+        return switch (change.getChangeCase()) {
+            case TOPIC -> putTopic(change.getTopic(), List.of());
+            case SPREAD -> TopicHandler.spreadProblem(change.getSpread()).or(() -> spread(change.getSpread()));
+            case GROUP ->
+                groups.settingsProblem(change.getGroup())
+                        .or(() -> quotas.addGroups(List.of(change.getGroup().getName())));
+            case DELETE_TOPIC -> deleteTopic(change.getDeleteTopic());
+            case DELETE_GROUP -> deleteGroup(change.getDeleteGroup());
+            case CHANGE_NOT_SET -> Optional.of("unknown kind of change; upgrade the brokers");
+        };
+    }
+
+    private Optional<String> spread(SpreadTopicRequest request) {
+        return putTopic(
+                AlterTopicRequest.newBuilder()
+                        .setName(request.getName())
+                        .setQueueCount(request.getLike().getQueueCount())
+                        .setReserveBytes(request.getLike().getReserveBytes())
+                        .build(),
+                request.getReadersList().stream()
+                        .map(TopicReader::getGroup)
+                        .filter(group -> !deletedGroups.contains(group))
+                        .toList());
+    }
+
+    private Optional<String> putTopic(AlterTopicRequest request, List<String> readers) {
+        String name = request.getName();
+        Optional<TopicView> current = Optional.ofNullable(topics.get(name));
+        int queueCount = request.getQueueCount() != 0
+                ? request.getQueueCount()
+                : current.map(TopicView::queueCount)
+                        .orElse(parts.leading().topicDefaults().autoCreate().queueCount());
+        int addedQueues = queueCount - current.map(TopicView::queueCount).orElse(0);
+        long currentBytes = current.map(TopicView::reserveBytes).orElse(0L);
+        long bytes = request.hasReserveBytes() ? request.getReserveBytes() : currentBytes;
+        FullLogPolicy whenFull = TopicProtoConverter.whenFull(request.getWhenFull())
+                .or(() -> current.map(TopicView::whenFull))
+                .orElse(FullLogPolicy.DELETE_OLDEST);
+        var refuse = new RefuseBacklogAdmission(parts, caller, this::backlogs);
+        Optional<String> problem = TopicLimits.problem(queueCount, TopicLimits.RETENTION_MIN)
+                .or(() -> bytes == currentBytes ? Optional.empty() : reserveProblem(name, currentBytes, bytes))
+                .or(() -> current.flatMap(topic -> refuse.alterProblem(topic, whenFull, bytes)))
+                .or(() -> Optional.of(TopicHandler.TOO_MANY_QUEUES.getMessage())
+                        .filter(any -> queues + addedQueues > TopicTable.GROUP_QUEUES_MAX))
+                // This check comes last, because it also counts the topic.
+                .or(() -> quotas.addTopic(name, queueCount, readers));
+        if (problem.isEmpty()) {
+            current.ifPresent(topic -> topics.put(name, topic.withSpace(queueCount, whenFull, bytes)));
+            count(name, addedQueues, bytes - currentBytes);
+        }
+        return problem;
+    }
+
+    private Optional<String> reserveProblem(String name, long currentBytes, long bytes) {
+        return TopicReserveAdmission.rangeProblem(bytes)
+                .or(() -> reserves.permissions(name, bytes).stream()
+                        .flatMap(needed -> caller.lacks(needed.action(), needed.resource(), needed.name()).stream())
+                        .findFirst()
+                        .map(missing -> "the topic's namespace has no reserve, and " + caller.denialText(missing)))
+                .or(() -> reserves.fitProblem(name, currentBytes, bytes));
+    }
+
+    private Optional<String> deleteTopic(String name) {
+        TopicView topic = topics.remove(name);
+        if (topic == null) {
+            return Optional.of(TopicHandler.noSuchTopic(name).getMessage());
+        }
+        count(name, -topic.queueCount(), -topic.reserveBytes());
+        quotas.deleteTopic(name);
+        return Optional.empty();
+    }
+
+    private Optional<String> deleteGroup(String name) {
+        Optional<String> problem = parts.leading().offsetConsumers().failoverProblem(name);
+        if (problem.isEmpty()) {
+            deletedGroups.add(name);
+            quotas.deleteGroup(name);
+        }
+        return problem;
+    }
+
+    private void count(String topic, int addedQueues, long addedReserveBytes) {
+        queues += addedQueues;
+        if (addedReserveBytes != 0) {
+            reservedByPrefix.merge(Namespaces.prefixOf(topic), addedReserveBytes, Long::sum);
+        }
+    }
+
+    private List<TopicBacklog> backlogs() {
+        if (measured == null) {
+            measured = parts.leading().backlogs().all();
+        }
+        return measured.stream()
+                .filter(backlog -> !backlog.topic().isDeleted())
+                .flatMap(backlog ->
+                        Stream.ofNullable(topics.get(backlog.topic().name())).map(backlog::withTopic))
+                .toList();
+    }
+}

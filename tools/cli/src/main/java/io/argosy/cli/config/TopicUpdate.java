@@ -1,0 +1,119 @@
+package io.argosy.cli.config;
+
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.change.AlterTopic;
+import io.argosy.admin.change.CreateTopic;
+import io.argosy.cli.config.ClusterState.TopicState;
+import io.argosy.cli.config.DesiredConfig.Resource;
+import io.argosy.cli.topics.TopicBrokerGroupSpreader;
+import io.argosy.client.internal.admin.BrokerGroupChooser;
+import io.argosy.client.internal.admin.TopicChangePlanner;
+import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.PlannedChange;
+import io.argosy.proto.v1.SpreadTopicRequest;
+import io.argosy.proto.v1.TopicInfo;
+import io.argosy.wire.route.TopicPlacementPolicy;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Creates, spreads or alters one topic so that it matches a configuration file.
+ *
+ * @param hosts the broker groups that host the topic afterwards
+ */
+record TopicUpdate(ClusterState cluster, ChangeRunner runner, Resource<TopicState, AlterTopicRequest.Builder> wanted, TopicState before, List<String> hosts) {
+
+    private static final List<Setting<TopicState, AlterTopicRequest.Builder, ?>> PLACEMENT =
+            List.of(ConfigSchema.QUEUES, ConfigSchema.BROKER_GROUP, ConfigSchema.BROKER_GROUP_COUNT);
+
+    static Resource<TopicState, AlterTopicRequest.Builder> withoutPlacement(Resource<TopicState, AlterTopicRequest.Builder> topic) {
+        return new Resource<>(topic.name(), topic.location(), topic.directory(),
+                topic.values().stream().filter(value -> !PLACEMENT.contains(value.setting())).toList());
+    }
+
+    /** Returns what {@link #run} changes in each broker group. */
+    Map<String, PlannedChange> effects() {
+        AlterTopicRequest request = request(before);
+        Map<String, PlannedChange> effects = new HashMap<>();
+        if (!before.exists()) {
+            List<String> order = BrokerGroupChooser.names(BrokerGroupChooser.hostsFor(wanted.name(), cluster.brokerGroups(hosts)));
+            List<Integer> shares = TopicPlacementPolicy.shares(request.getQueueCount(), order.size());
+            for (int i = 0; i < order.size(); i++) {
+                effects.put(order.get(i), PlannedChange.newBuilder().setTopic(request.toBuilder().setQueueCount(shares.get(i))).build());
+            }
+            return effects;
+        }
+        List<String> added = before.missingIn(hosts);
+        SpreadTopicRequest spread = added.isEmpty()
+                ? SpreadTopicRequest.getDefaultInstance()
+                : TopicBrokerGroupSpreader.request(runner.admin(), new BrokerGroupFanOut(runner::note), wanted.name(), cluster.brokerGroups(before.hosts()), addedQueues());
+        SortedMap<String, TopicInfo> places = new TreeMap<>(before.places());
+        added.forEach(host -> places.put(host, spread.getLike()));
+        new TopicChangePlanner(request, places).requests(0).forEach((host, alter) -> effects.put(
+                host, added.contains(host) ? altered(spread, alter) : PlannedChange.newBuilder().setTopic(alter).build()));
+        return effects;
+    }
+
+    private static PlannedChange altered(SpreadTopicRequest spread, AlterTopicRequest alter) {
+        TopicInfo.Builder like = spread.getLike().toBuilder().clearType();
+        like.setQueueCount(Math.max(like.getQueueCount(), alter.getQueueCount()));
+        if (alter.hasReserveBytes()) {
+            like.setReserveBytes(alter.getReserveBytes());
+        }
+        return PlannedChange.newBuilder().setSpread(spread.toBuilder().setLike(like)).build();
+    }
+
+    void run() {
+        List<String> added = before.missingIn(hosts);
+        if (!before.exists()) {
+            create(request(before));
+        } else if (!added.isEmpty()) {
+            // The added broker groups copy the settings, and may not accept the old type or reserve.
+            alter(request(cluster.topic(wanted.name())).toBuilder().clearQueueCount().build());
+            runner.run(List.of(), each -> TopicBrokerGroupSpreader.spread(
+                    runner.admin(), each, wanted.name(), cluster.brokerGroups(before.hosts()), cluster.brokerGroups(added), addedQueues()));
+        }
+        alter(request(added.isEmpty() ? before : cluster.topic(wanted.name())));
+    }
+
+    /** Returns the queues for each added broker group, rounded down. The remaining queues are added afterwards. */
+    private OptionalInt addedQueues() {
+        int queues = request(before).getQueueCount();
+        return queues == 0
+                ? OptionalInt.empty()
+                : OptionalInt.of(Math.min(queues / hosts.size(), (queues - before.queues()) / before.missingIn(hosts).size()));
+    }
+
+    private AlterTopicRequest request(TopicState current) {
+        AlterTopicRequest.Builder request = AlterTopicRequest.newBuilder().setName(wanted.name());
+        wanted.changedFrom(current).forEach(value -> value.setIn(request));
+        return request.build();
+    }
+
+    private void alter(AlterTopicRequest request) {
+        if (!request.toBuilder().clearName().build().equals(AlterTopicRequest.getDefaultInstance())) {
+            runner.apply(new AlterTopic(request, false), List.of());
+        }
+    }
+
+    private void create(AlterTopicRequest settings) {
+        int queues = settings.getQueueCount();
+        long retentionMillis = settings.getRetentionMillis();
+        runner.apply(
+                new CreateTopic(
+                        settings.getName(),
+                        queues == 0 ? null : queues,
+                        hosts.size(),
+                        retentionMillis == 0 ? null : Duration.ofMillis(retentionMillis),
+                        settings.getWhenFull(),
+                        settings.getReserveBytes(),
+                        settings.getType(),
+                        true),
+                hosts);
+    }
+}

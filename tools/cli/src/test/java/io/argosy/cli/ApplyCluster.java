@@ -1,0 +1,74 @@
+package io.argosy.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.broker.BrokerConfig;
+import io.argosy.raft.RaftConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+
+/** Two broker groups with access control, the superuser {@code root}, and a small reserve pool. */
+abstract class ApplyCluster extends GrowingCluster {
+
+    /** Stands for the holder of the cluster secret where a user is expected. */
+    static final String OPERATOR = "";
+
+    static final int POOL_MEBIBYTES = 6;
+
+    /** The file with the secret of all users. */
+    static final String KEY_FILE = "user.secret";
+
+    @Override
+    final BrokerConfig.Raft raft() {
+        return new BrokerConfig.Raft(
+                RaftConfig.ElectionTiming.relaxed(1),
+                RaftConfig.ReplicationLimits.DEFAULT,
+                new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, 10L * POOL_MEBIBYTES << 20));
+    }
+
+    @BeforeAll
+    final void switchAccessControlOn() throws IOException {
+        Files.writeString(folder.resolve(KEY_FILE), "the-secret-of-all-test-users");
+        apply(0, OPERATOR, "{cluster: {access: on}, users: {root: {superuser: true, secret-from: user.secret}}}", "--force");
+    }
+
+    final String endpoint() {
+        return brokers.values().iterator().next().clientAddress().toString();
+    }
+
+    /** @param line words that are separated by spaces */
+    final String[] words(String user, String line, String... more) {
+        List<String> login = user.equals(OPERATOR)
+                ? List.of("--secret-file", secret.toString())
+                : List.of("--user", user, "--user-secret-file", folder.resolve(KEY_FILE).toString());
+        return Stream.of(List.of(line.strip().split(" ", -1)), List.of(more), login, List.of("-e", endpoint()))
+                .flatMap(List::stream)
+                .toArray(String[]::new);
+    }
+
+    final String[] applyWords(String user, String file, String options) throws IOException {
+        return words(user, "apply " + options, "-f", Files.writeString(folder.resolve("cluster.yaml"), file).toString());
+    }
+
+    /** Applies the file, and requires the exit code. */
+    final Run apply(int code, String user, String file, String options) throws IOException {
+        return exits(code, Run.of(applyWords(user, file, options)));
+    }
+
+    final Run as(String user, String line) {
+        return exits(0, Run.of(words(user, line)));
+    }
+
+    static Run exits(int code, Run run) {
+        assertThat(run.code()).as("%s", run).isEqualTo(code);
+        return run;
+    }
+
+    final ObjectNode export() throws IOException {
+        return ((ObjectNode) as(OPERATOR, "export -o json").json()).remove(List.of("kind", "version"));
+    }
+}

@@ -1,0 +1,144 @@
+package io.argosy.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.admin.CliExitCodes;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.SimpleConsumer;
+import io.argosy.wire.testing.LongRun;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** {@code argosy apply} with limits, other teams, running clients and deleted resources. Each test has its own team. */
+final class ApplyOnSharedClusterTest extends ApplyCluster {
+
+    private static final String PRUNE = "--prune --yes";
+
+    /** Creates a namespace, and a user of the same name that manages it and may read the topic {@code shared}. */
+    private void team(String name, String quotas) throws IOException {
+        apply(0, OPERATOR, """
+                namespaces: {TEAM: {reserve: 1MiB}}
+                topics: [shared]
+                users:
+                  TEAM: {permissions: [manage topic:TEAM%*, manage group:TEAM%*, subscribe topic:shared],
+                         secret-from: user.secret, QUOTAS}
+                """.replace("TEAM", name).replace("QUOTAS", quotas), "");
+    }
+
+    @Test
+    void aTeamAtItsLimitsCanAlterAndReplaceItsResourcesButNotAddAny() throws IOException {
+        team("full", "topics: 1, groups: 1");
+        String file = "{topics: {full%a: {broker-group: g1, reserve: 1MiB, retention: 4d}}, groups: {full%a: {attempts: 14}}}";
+        apply(0, "full", file, "");
+        apply(0, "full", file.replace('4', '5'), "");
+        String renamed = file.replace("%a", "%b");
+
+        assertThat(apply(CliExitCodes.REFUSED, "full", renamed, "--dry-run").err())
+                .contains("nothing was changed", "topic full%b: a reserve of 1MiB does not fit", "has reached its quota");
+        assertThat(apply(0, "full", renamed, PRUNE).out())
+                .containsSubsequence("- topic full%a", "- group full%a", "+ topic full%b", "+ group full%b")
+                .doesNotContain("shared");
+    }
+
+    @Test
+    @LongRun
+    void twoTopicsLowerTheirReservesAndSpreadIntoEachOthersBrokerGroup() throws IOException {
+        team("swap", "");
+        apply(0, "swap", "topics: {swap%a: {broker-group: g1, reserve: 1MiB, type: fifo}, swap%b: {broker-group: g2, reserve: 1MiB}}", "");
+        String file = "topics: {swap%a: &both {groups: 2, reserve: 512KiB, type: normal}, swap%b: *both}";
+
+        apply(0, "swap", file, "");
+
+        apply(0, "swap", file, "--check");
+    }
+
+    @Test
+    void pruneKeepsTopicsThatGetMessagesOrHaveDelayedOnes() throws IOException {
+        team("live", "");
+        apply(0, "live", "topics: {live%sent: {queues: 300}, live%delayed: {}, live%idle: {}}", "");
+        as("root", "produce live%delayed -m later --after 1h");
+        Runnable send = () -> as("root", "produce live%sent -m now --queue 299");
+        send.run();
+
+        Run run = exits(CliExitCodes.PARTIAL, Run.interleaved("still sending", send, applyWords("live", "{topics: {}}", PRUNE)));
+
+        assertThat(run.out()).contains("- topic live%idle", "1 change applied");
+        assertThat(run.err()).contains("live%sent, because a producer", "live%delayed, because it has delayed messages");
+    }
+
+    @Test
+    @LongRun
+    void pruneKeepsATopicThatAnotherTeamReadsWithoutNamingThatTeam() throws IOException {
+        team("read", "");
+        apply(0, "read", "topics: [read%events]", "");
+        try (ArgosyClient client = TestClusters.clientBuilder(endpoint()).accessKey("root", Files.readString(folder.resolve(KEY_FILE))).build();
+                SimpleConsumer consumer = client.simpleConsumer("foreign").subscribe("read%events").awaitDuration(Duration.ofMillis(10)).build()) {
+            await().untilAsserted(() -> {
+                assertThat(consumer.receive(1, Duration.ofSeconds(30))).isEmpty();
+                assertThat(as(OPERATOR, "client list -o json").out()).contains("read%events");
+            });
+
+            assertThat(apply(CliExitCodes.PARTIAL, "read", "{topics: {}}", PRUNE).err())
+                    .contains("because a connected client uses it")
+                    .doesNotContain("foreign");
+        }
+    }
+
+    @Test
+    void creatingOverADeletedResourceNamesTheCommandThatRestoresIt() throws IOException {
+        team("undo", "");
+        String file = "{topics: {undo%t: {retention: 7d, broker-group: g1}}, groups: [undo%g]}";
+        String topic = "topic undelete --replace undo%t";
+        String group = "group undelete --replace undo%g";
+        assertThat(apply(0, "undo", file, "").err()).doesNotContain("undelete");
+        as("root", "produce undo%t -m kept");
+        exits(0, Run.interleaved(
+                "still sending",
+                () -> brokers.values().forEach(broker -> broker.pass(Duration.ofMinutes(1))),
+                applyWords("undo", "{topics: {}, groups: {}}", PRUNE)));
+
+        assertThat(apply(0, "undo", file, "--dry-run").err()).contains(topic, group);
+        assertThat(apply(0, "undo", file, "").err()).containsOnlyOnce(topic).containsOnlyOnce(group);
+        assertThat(as("undo", topic).out()).contains("restored with 1 message");
+        as("undo", group);
+
+        apply(0, "undo", "{topics: {}, groups: {}}", PRUNE);
+        assertThat(as("undo", "topic create undo%t --broker-group g2").err()).contains(topic);
+        assertThat(as("undo", "group create undo%g").err()).contains(group);
+    }
+
+    @Test
+    @LongRun
+    void resourcesThatAppearDuringTheRunGetTheirSettings() throws IOException {
+        String file = "{topics: {first: {}, raced: {retention: 7d}}, groups: {raced: {attempts: 20}}}";
+        Runnable application = () -> List.of("topic", "group").forEach(kind -> as("root", kind + " create raced"));
+
+        exits(0, Run.interleaved("+ topic first", application, applyWords(OPERATOR, file, "")));
+
+        apply(0, OPERATOR, file, "--check");
+    }
+
+    @Test
+    @LongRun
+    void anExportOfUnroundValuesAndInternalTopicsShowsNoDrift() throws IOException {
+        as(OPERATOR, "topic create odd --retention 90061001ms --reserve 1234567B");
+        as(OPERATOR, "topic create %DLQ%odd");
+        as(OPERATOR, "topic create %RETRY%odd");
+        as(OPERATOR, "group create odd --delays 0s,1001ms --ack-timeout 30001ms");
+        as(OPERATOR, "user create odd");
+        as(OPERATOR, "user alter odd --certificates-since 2026-01-31T12:00:00.123Z");
+        as(OPERATOR, "acl grant odd subscribe group:a|b*");
+
+        assertThat(apply(0, OPERATOR, as(OPERATOR, "export").out(), "--prune --dry-run").out()).startsWith("no changes");
+    }
+
+    @Test
+    @LongRun
+    void aNamespaceThatNoTopicCouldUseIsRejected() throws IOException {
+        assertThat(apply(CliExitCodes.USAGE, OPERATOR, "namespaces: [exam.ple]", "").err()).contains("exam.ple");
+    }
+}

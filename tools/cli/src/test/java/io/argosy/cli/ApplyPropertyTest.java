@@ -1,0 +1,158 @@
+package io.argosy.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.CliExitCodes;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.wire.testing.LongRun;
+import java.io.IOException;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.LongStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Applies random files, each to the state that the earlier ones have left, and compares the results with
+ * {@link ApplyModel}. Repeat a seed with {@code -Dargosy.firstSeed}.
+ */
+final class ApplyPropertyTest extends ApplyCluster {
+
+    private static final int FILES_PER_SEED = LongRun.ENABLED ? 20 : 4;
+
+    static LongStream seeds() {
+        long first = Long.getLong("argosy.firstSeed", 1);
+        return LongStream.range(first, first + (LongRun.ENABLED ? 5 : 1));
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void exactlyTheValidFilesPassTheDryRunAndOneRunReachesTheirStateByTheChangesShown(long seed) throws IOException {
+        String tenant = "team" + seed;
+        apply(0, OPERATOR, """
+                {topics: {}, groups: {}, namespaces: {TEAM: {reserve: 3MiB}},
+                 users: {root: {topics: none, groups: none},
+                         TEAM: {secret-from: user.secret, topics: 2, groups: 1, permissions:
+                                [manage topic:TEAM%*, manage group:TEAM%*, subscribe topic:bank%a]}}}
+                """.replace("TEAM", tenant), "--prune --yes");
+        ApplyModel model = new ApplyModel(export(), tenant);
+        Random random = new Random(seed);
+        for (int i = 0; i < FILES_PER_SEED; i++) {
+            String user = List.of(OPERATOR, "root", tenant, tenant, tenant).get(random.nextInt(5));
+            boolean prune = random.nextInt(3) > 0;
+            JsonNode file = new FileGenerator(random, model, tenant).file(user);
+            try {
+                verify(model, file, user, prune);
+            } catch (AssertionError e) {
+                throw new AssertionError("file " + i + " as '" + user + "', prune " + prune + ": " + file + " on " + model.state(), e);
+            }
+        }
+    }
+
+    private void verify(ApplyModel model, JsonNode file, String user, boolean prune) throws IOException {
+        String options = prune ? "-o json --prune --yes" : "-o json";
+        ObjectNode expected = model.after(file, user, prune);
+        Set<String> violations = model.violations(expected, user);
+
+        Run dryRun = Run.of(applyWords(user, file.toString(), options + " --dry-run"));
+
+        assertThat(dryRun.code()).as("%s %s", violations, dryRun).isEqualTo(violations.isEmpty() ? 0 : CliExitCodes.REFUSED);
+        Run run = apply(dryRun.code(), user, file.toString(), options);
+        if (!violations.isEmpty()) {
+            assertThat(export()).isEqualTo(model.state());
+            return;
+        }
+        JsonNode shown = dryRun.json().path("changes");
+        assertThat(model.replay(shown)).isEqualTo(expected);
+        shown.forEach(change -> ((ObjectNode) change).put("applied", true));
+        assertThat(run.json().path("changes")).isEqualTo(shown);
+        assertThat(export()).isEqualTo(expected);
+
+        assertThat(apply(0, user, file.toString(), options).json().get("changes")).isEmpty();
+        assertThat(export()).isEqualTo(expected);
+        model.moveTo(expected);
+    }
+
+    /** Uses few names and small limits, so that many files are close to a limit. */
+    private record FileGenerator(Random random, ApplyModel model, String tenant) {
+
+        JsonNode file(String user) {
+            ObjectNode file = JsonDocuments.object();
+            ObjectNode topics = file.putObject("topics");
+            ObjectNode groups = file.putObject("groups");
+            for (String name : List.of(tenant + "%a", tenant + "%b", tenant + "%c", "bank%a", "plain")) {
+                if (model.manages(user, name) ? random.nextInt(5) < 3 : name.equals("bank%a") && random.nextInt(20) == 0) {
+                    topic(topics.putObject(name), model.state().path("topics").path(name));
+                }
+                if (model.manages(user, name) && random.nextInt(3) == 0) {
+                    ObjectNode group = groups.putObject(name);
+                    maybe(group, "attempts", "'default', 20");
+                    maybe(group, "delays", "'default', ['5s', '1m']");
+                    maybe(group, "from", "'earliest', 'latest'");
+                    maybe(group, "keep-filters", "'default', '2d'");
+                    maybe(group, "if-all-fail", "'default', 'wait', 'go-on'");
+                    maybe(group, "ack-timeout", "'default', '90s'");
+                }
+            }
+            if (!user.equals(tenant) && random.nextBoolean()) {
+                namespaces(file.putObject("namespaces"));
+                users(file.putObject("users"));
+            }
+            return file;
+        }
+
+        private void topic(ObjectNode topic, JsonNode current) {
+            int perHost = Math.max(ApplyModel.queues(current, "g1"), ApplyModel.queues(current, "g2"));
+            if (perHost == 0 || random.nextBoolean()) {
+                JsonNode hosts = oneOf(perHost == 0 || random.nextInt(10) == 0
+                        ? "['g1'], ['g1'], ['g2'], ['g1', 'g2']"
+                        : current.path("broker-group") + ", ['g1', 'g2']");
+                topic.put("queues", Math.max(1, perHost + random.nextInt(3)) * hosts.size()).set("broker-group", hosts);
+            }
+            maybe(topic, "type", "'normal', 'normal', 'normal', 'normal', 'fifo'");
+            maybe(topic, "retention", "'1h', '3d', '7d'");
+            maybe(topic, "when-full", "'refuse', 'delete-oldest'");
+            maybe(topic, "reserve", "'none', '1MiB', '2MiB', '3MiB', '3MiB'");
+            maybe(topic, "permission", "'read', 'write', 'read-write'");
+        }
+
+        private void namespaces(ObjectNode namespaces) {
+            for (String name : List.of(tenant, "bank")) {
+                if (random.nextInt(6) > 0) {
+                    maybe(namespaces.putObject(name), "reserve", "'none', '2MiB', '4MiB', '5MiB', '8MiB'");
+                }
+            }
+        }
+
+        private void users(ObjectNode users) {
+            ObjectNode root = users.putObject("root");
+            maybe(root, "topics", "'none', 2, 3");
+            maybe(root, "groups", "'none', 2");
+            ObjectNode team = users.putObject(tenant);
+            maybe(team, "topics", "'none', 1, 2");
+            maybe(team, "groups", "'none', 1, 2");
+            maybe(team, "queues", "'none', 8, 14");
+            if (random.nextBoolean()) {
+                ObjectNode app = users.putObject(tenant + "-app");
+                maybe(app, "disabled", "true, false");
+                maybe(app, "superuser", "true, false");
+                maybe(app, "bytes-in", "'none', 1000");
+                maybe(app, "permissions", "[], ['publish topic:a'], ['describe cluster', 'publish topic:a']");
+            }
+        }
+
+        private void maybe(ObjectNode resource, String key, String values) {
+            if (random.nextBoolean()) {
+                resource.set(key, oneOf(values));
+            }
+        }
+
+        private JsonNode oneOf(String values) {
+            JsonNode all = ApplyModel.json("[" + values + "]");
+            return all.path(random.nextInt(all.size()));
+        }
+    }
+}
