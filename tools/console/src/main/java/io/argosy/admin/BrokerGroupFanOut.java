@@ -201,6 +201,13 @@ public final class BrokerGroupFanOut {
         say.accept("warning: " + what + " was skipped: " + why.getMessage());
     }
 
+    /** Returns those of the broker groups that no request so far has found unreachable or without a leader. */
+    public List<Group> available(List<Group> groups) {
+        return groups.stream()
+                .filter(group -> !unavailable.contains(group.name()))
+                .toList();
+    }
+
     /** Fails if any broker group queried so far was unreachable or had no leader. */
     public void requireAll(String consequence) {
         requireAll(consequence, "or select the other broker groups with --broker-group");

@@ -8,6 +8,7 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.query.DeletedResource;
 import io.argosy.admin.query.GroupSettingsFormat;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.SettingsRequestBuilder;
@@ -67,7 +68,12 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
         }
         ObjectNode body = GroupSettingsFormat.FIELDS.into(
                 JsonDocuments.object().put("name", name).put("brokerGroup", BrokerGroupFanOut.names(done)), settings);
-        return new ChangeResult("ConsumerGroup", body, "group " + name + System.lineSeparator() + text(settings));
+        List<String> notes = request.getCreate()
+                ? DeletedResource.Kind.GROUP.recreationWarnings(
+                        admin, done.stream().map(GroupResult::group).toList(), name)
+                : List.of();
+        return new ChangeResult(
+                "ConsumerGroup", body, "group " + name + System.lineSeparator() + text(settings), notes);
     }
 
     private void warnIfAttemptsEndBeforeBackoff(BrokerGroupFanOut each, GroupSettingsInfo settings) {

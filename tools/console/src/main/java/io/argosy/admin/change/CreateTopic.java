@@ -4,6 +4,7 @@ import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.query.DeletedResource;
 import io.argosy.admin.query.TopicSettingsByBrokerGroup;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.BrokerGroupChooser;
@@ -18,6 +19,7 @@ import io.argosy.proto.v1.WhenFull;
 import io.argosy.wire.name.ShellQuoting;
 import io.argosy.wire.route.TopicPlacementPolicy;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +51,8 @@ public record CreateTopic(
 
     @Override
     public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
-        List<Group> places = places(admin, each);
+        List<Group> candidates = each.groups(admin);
+        List<Group> places = places(admin, each, candidates);
         each.ignoreUnreachable();
         List<Integer> shares = TopicPlacementPolicy.shares(queues == null ? 0 : queues, places.size());
         List<GroupResult<CreateTopicResponse>> answers =
@@ -74,15 +77,17 @@ public record CreateTopic(
                             + ShellQuoting.quoteLast(name) + "'");
             TopicRouteWaiter.awaitRoute(admin.access(), name, part);
         }
-        return ChangeResult.of(topic, SmallReserveWarning.of(name, reserveBytes));
+        List<String> notes = new ArrayList<>(SmallReserveWarning.of(name, reserveBytes));
+        List<Group> all = each.isSelective() ? BrokerGroupChooser.up(admin.groups()) : candidates;
+        notes.addAll(DeletedResource.Kind.TOPIC.recreationWarnings(admin, each.available(all), name));
+        return ChangeResult.of(topic, notes);
     }
 
     /**
      * Returns the broker groups to which the create request is sent. If the topic exists, these are its current hosts,
      * which will respond that it already exists. Otherwise they are the hosts chosen for the new topic.
      */
-    private List<Group> places(AdminClient admin, BrokerGroupFanOut each) {
-        List<Group> candidates = each.groups(admin);
+    private List<Group> places(AdminClient admin, BrokerGroupFanOut each, List<Group> candidates) {
         int count = groups != null ? groups : each.isSelective() ? candidates.size() : 1;
         boolean fifo = type == TopicType.TOPIC_TYPE_FIFO;
         CommandFailure.rejectIf(fifo && count > 1, "a topic of type fifo " + TopicChangePlanner.FIFO_IN_ONE);

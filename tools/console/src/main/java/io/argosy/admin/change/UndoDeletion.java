@@ -46,6 +46,9 @@ public record UndoDeletion(
         boolean replace,
         @Nullable Integer id) implements ClusterChange {
 
+    /** The change time of a topic that still has the settings with which it was created. It says nothing about its age. */
+    private static final long CREATION_MILLIS = 1;
+
     private record RestoreResult(DeletedInfo info, UndeleteResponse said) {}
 
     /**
@@ -200,7 +203,7 @@ public record UndoDeletion(
         return (sameBrokerGroup
                         && current.id() != 0
                         && current.id() < deleted.info().getId())
-                || (current.changedMillis() != 0 && current.changedMillis() <= deleted.deletedMillis());
+                || (current.changedMillis() > CREATION_MILLIS && current.changedMillis() <= deleted.deletedMillis());
     }
 
     /**

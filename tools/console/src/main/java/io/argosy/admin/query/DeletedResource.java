@@ -2,6 +2,7 @@ package io.argosy.admin.query;
 
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.CommandFailure;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.DeletedInfo;
 import io.argosy.wire.name.ShellQuoting;
@@ -59,6 +60,28 @@ public record DeletedResource(DeletedInfo info, Group where) {
             return untilMillis == 0
                     ? ", permanently"
                     : "; '" + undelete("", name) + "' restores it until " + time(untilMillis);
+        }
+
+        /** Returns the warning for a new resource whose name a restorable one has. */
+        public String recreationWarning(String name, long untilMillis) {
+            return "warning: a deleted " + words + " " + name + " can be restored until " + time(untilMillis)
+                    + ". A new " + words + " with that name does not have its "
+                    + (this == TOPIC ? "messages" : "offsets")
+                    + ". To get them back, run '" + undelete("--replace", name) + "'";
+        }
+
+        /**
+         * Returns {@link #recreationWarning} if one of the broker groups can restore the name. Broker groups that do not
+         * respond or are too old are ignored, because the resource has already been created.
+         */
+        public List<String> recreationWarnings(AdminClient admin, List<Group> groups, String name) {
+            return admin.inParallel(groups, where -> admin.at(where).deleted(this == GROUP, name)).stream()
+                    .flatMap(answer -> CommandFailure.unless(any -> true, answer).orElse(List.of()).stream())
+                    .map(DeletedInfo::getUntilMillis)
+                    .max(Comparator.naturalOrder())
+                    .map(untilMillis -> recreationWarning(name, untilMillis))
+                    .stream()
+                    .toList();
         }
 
         /**

@@ -46,7 +46,9 @@ function act(action) {
     }
     if (result.exitCode) return showOutput(result.err || result.out);
     dialog.close();
-    showToast(result.out && !result.out.includes('\n') ? L(result.out, [action.done, quoted(result.out)]) : action.done);
+    const done = result.out && !result.out.includes('\n') ? L(result.out, [action.done, quoted(result.out)]) : action.done;
+    const warnings = result.err.split('\n').filter(line => line.startsWith('warning: '));
+    showToast([done, warnings.map(line => h('div', {}, quoted(line)))], warnings.length ? 30 : 5);
     setTimeout(() => dispatchEvent(new Event(CLUSTER_CHANGED)), 400);
   }
   const field = f => {
@@ -71,8 +73,8 @@ function act(action) {
 
 export const actionButton = (text, action, main) => h('button' + (main ? '.main' : ''), { type: 'button', onclick: () => act(action()) }, text);
 
-function showToast(text) {
+function showToast(text, seconds = 5) {
   const toast = h('div.toast', { role: 'status' }, text);
   document.body.append(toast);
-  setTimeout(() => toast.remove(), 5000);
+  setTimeout(() => toast.remove(), seconds * 1000);
 }
