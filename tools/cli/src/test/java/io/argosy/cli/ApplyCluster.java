@@ -27,13 +27,17 @@ abstract class ApplyCluster extends GrowingCluster {
         return new BrokerConfig.Raft(
                 RaftConfig.ElectionTiming.relaxed(1),
                 RaftConfig.ReplicationLimits.DEFAULT,
-                new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, 10L * POOL_MEBIBYTES << 20));
+                new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, (10L * POOL_MEBIBYTES) << 20));
     }
 
     @BeforeAll
     final void switchAccessControlOn() throws IOException {
         Files.writeString(folder.resolve(KEY_FILE), "the-secret-of-all-test-users");
-        apply(0, OPERATOR, "{cluster: {access: on}, users: {root: {superuser: true, secret-from: user.secret}}}", "--force");
+        apply(
+                0,
+                OPERATOR,
+                "{cluster: {access: on}, users: {root: {superuser: true, secret-from: user.secret}}}",
+                "--force");
     }
 
     final String endpoint() {
@@ -44,14 +48,22 @@ abstract class ApplyCluster extends GrowingCluster {
     final String[] words(String user, String line, String... more) {
         List<String> login = user.equals(OPERATOR)
                 ? List.of("--secret-file", secret.toString())
-                : List.of("--user", user, "--user-secret-file", folder.resolve(KEY_FILE).toString());
+                : List.of(
+                        "--user",
+                        user,
+                        "--user-secret-file",
+                        folder.resolve(KEY_FILE).toString());
         return Stream.of(List.of(line.strip().split(" ", -1)), List.of(more), login, List.of("-e", endpoint()))
                 .flatMap(List::stream)
                 .toArray(String[]::new);
     }
 
     final String[] applyWords(String user, String file, String options) throws IOException {
-        return words(user, "apply " + options, "-f", Files.writeString(folder.resolve("cluster.yaml"), file).toString());
+        return words(
+                user,
+                "apply " + options,
+                "-f",
+                Files.writeString(folder.resolve("cluster.yaml"), file).toString());
     }
 
     /** Applies the file, and requires the exit code. */

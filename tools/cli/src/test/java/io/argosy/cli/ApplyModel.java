@@ -60,13 +60,15 @@ final class ApplyModel {
         for (String section : names(file).toList()) {
             JsonNode listed = file.path(section);
             names(listed).forEach(name -> resource(after, section, name).setAll((ObjectNode) listed.path(name)));
-            names(state.path(section)).filter(name -> prune && !listed.has(name) && manages(user, name)).forEach(name -> {
-                if (section.equals("users")) {
-                    resource(after, section, name).put("disabled", true);
-                } else {
-                    after.withObjectProperty(section).remove(name);
-                }
-            });
+            names(state.path(section))
+                    .filter(name -> prune && !listed.has(name) && manages(user, name))
+                    .forEach(name -> {
+                        if (section.equals("users")) {
+                            resource(after, section, name).put("disabled", true);
+                        } else {
+                            after.withObjectProperty(section).remove(name);
+                        }
+                    });
         }
         return after;
     }
@@ -83,7 +85,9 @@ final class ApplyModel {
             for (JsonNode setting : change.path("settings")) {
                 JsonNode old = resource.replace(setting.path("name").asText(), setting.path("to"));
                 if (action.equals("alter")) {
-                    assertThat(setting.path("from")).hasToString(String.valueOf(old)).isNotEqualTo(setting.path("to"));
+                    assertThat(setting.path("from"))
+                            .hasToString(String.valueOf(old))
+                            .isNotEqualTo(setting.path("to"));
                 }
             }
             if (action.equals("delete")) {
@@ -104,18 +108,27 @@ final class ApplyModel {
         JsonNode quotas = after.path("users").path(user);
         JsonNode topics = after.path("topics");
         for (String host : List.of("g1", "g2")) {
-            long ownTopics = names(topics).filter(name -> manages(user, name) && queues(topics.path(name), host) > 0).count();
+            long ownTopics = names(topics)
+                    .filter(name -> manages(user, name) && queues(topics.path(name), host) > 0)
+                    .count();
             int queuesOfTenant = Stream.of(
                             deletedTopicsOfTenant,
                             deletedOfTenant(after),
-                            names(topics).filter(name -> manages(tenant, name)).map(topics::path).toList())
+                            names(topics)
+                                    .filter(name -> manages(tenant, name))
+                                    .map(topics::path)
+                                    .toList())
                     .flatMap(List::stream)
                     .mapToInt(topic -> queues(topic, host))
                     .sum();
             Map<String, Integer> reserved = new HashMap<>();
-            names(topics).forEach(name -> reserved.merge(namespace(name), reserve(topics.path(name), host), Integer::sum));
-            ToIntFunction<String> limitOf = namespace -> limit(after.path("namespaces").path(namespace).path("reserve"));
-            int inPool = reserved.entrySet().stream().mapToInt(sum -> Math.min(sum.getValue(), limitOf.applyAsInt(sum.getKey()))).sum();
+            names(topics)
+                    .forEach(name -> reserved.merge(namespace(name), reserve(topics.path(name), host), Integer::sum));
+            ToIntFunction<String> limitOf =
+                    namespace -> limit(after.path("namespaces").path(namespace).path("reserve"));
+            int inPool = reserved.entrySet().stream()
+                    .mapToInt(sum -> Math.min(sum.getValue(), limitOf.applyAsInt(sum.getKey())))
+                    .sum();
             for (String name : names(topics).toList()) {
                 JsonNode from = state.path("topics").path(name);
                 JsonNode to = topics.path(name);
@@ -125,17 +138,24 @@ final class ApplyModel {
                 Map.of(
                                 "permission", !to.equals(from) && !manages(user, name),
                                 "fewer queues", queues(to, host) < queues(from, host),
-                                "fifo", to.path("type").asText().equals("fifo") && to.path("broker-group").size() > 1,
-                                "topic quota", grows && queues(from, host) == 0 && ownTopics > limit(quotas.path("topics")),
+                                "fifo",
+                                        to.path("type").asText().equals("fifo")
+                                                && to.path("broker-group").size() > 1,
+                                "topic quota",
+                                        grows && queues(from, host) == 0 && ownTopics > limit(quotas.path("topics")),
                                 "queue quota", grows && queuesOfTenant > limit(quotas.path("queues")),
                                 "pool", raises && inPool > ApplyCluster.POOL_MEBIBYTES,
                                 "namespace", raises && reserved.getOrDefault(namespace(name), 0) > namespaceLimit,
-                                "no namespace limit", raises && user.equals(tenant) && namespaceLimit == Integer.MAX_VALUE)
+                                "no namespace limit",
+                                        raises && user.equals(tenant) && namespaceLimit == Integer.MAX_VALUE)
                         .forEach((rule, isBroken) -> broken.merge(rule, isBroken, Boolean::logicalOr));
             }
         }
-        List<String> groups = names(after.path("groups")).filter(name -> manages(user, name)).toList();
-        broken.put("group quota", !groups.stream().allMatch(state.path("groups")::has) && groups.size() > limit(quotas.path("groups")));
+        List<String> groups =
+                names(after.path("groups")).filter(name -> manages(user, name)).toList();
+        broken.put(
+                "group quota",
+                !groups.stream().allMatch(state.path("groups")::has) && groups.size() > limit(quotas.path("groups")));
         broken.values().removeIf(isBroken -> !isBroken);
         return broken.keySet();
     }
@@ -152,7 +172,8 @@ final class ApplyModel {
     }
 
     private static ObjectNode resource(ObjectNode state, String section, String name) {
-        state.withObjectProperty(section).putIfAbsent(name, DEFAULTS.path(section).deepCopy());
+        state.withObjectProperty(section)
+                .putIfAbsent(name, DEFAULTS.path(section).deepCopy());
         return (ObjectNode) state.path(section).path(name);
     }
 

@@ -32,13 +32,15 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
     @Test
     void aTeamAtItsLimitsCanAlterAndReplaceItsResourcesButNotAddAny() throws IOException {
         team("full", "topics: 1, groups: 1");
-        String file = "{topics: {full%a: {broker-group: g1, reserve: 1MiB, retention: 4d}}, groups: {full%a: {attempts: 14}}}";
+        String file =
+                "{topics: {full%a: {broker-group: g1, reserve: 1MiB, retention: 4d}}, groups: {full%a: {attempts: 14}}}";
         apply(0, "full", file, "");
         apply(0, "full", file.replace('4', '5'), "");
         String renamed = file.replace("%a", "%b");
 
         assertThat(apply(CliExitCodes.REFUSED, "full", renamed, "--dry-run").err())
-                .contains("nothing was changed", "topic full%b: a reserve of 1MiB does not fit", "has reached its quota");
+                .contains(
+                        "nothing was changed", "topic full%b: a reserve of 1MiB does not fit", "has reached its quota");
         assertThat(apply(0, "full", renamed, PRUNE).out())
                 .containsSubsequence("- topic full%a", "- group full%a", "+ topic full%b", "+ group full%b")
                 .doesNotContain("shared");
@@ -48,7 +50,11 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
     @LongRun
     void twoTopicsLowerTheirReservesAndSpreadIntoEachOthersBrokerGroup() throws IOException {
         team("swap", "");
-        apply(0, "swap", "topics: {swap%a: {broker-group: g1, reserve: 1MiB, type: fifo}, swap%b: {broker-group: g2, reserve: 1MiB}}", "");
+        apply(
+                0,
+                "swap",
+                "topics: {swap%a: {broker-group: g1, reserve: 1MiB, type: fifo}, swap%b: {broker-group: g2, reserve: 1MiB}}",
+                "");
         String file = "topics: {swap%a: &both {groups: 2, reserve: 512KiB, type: normal}, swap%b: *both}";
 
         apply(0, "swap", file, "");
@@ -64,10 +70,13 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
         Runnable send = () -> as("root", "produce live%sent -m now --queue 299");
         send.run();
 
-        Run run = exits(CliExitCodes.PARTIAL, Run.interleaved("still sending", send, applyWords("live", "{topics: {}}", PRUNE)));
+        Run run = exits(
+                CliExitCodes.PARTIAL,
+                Run.interleaved("still sending", send, applyWords("live", "{topics: {}}", PRUNE)));
 
         assertThat(run.out()).contains("- topic live%idle", "1 change applied");
-        assertThat(run.err()).contains("live%sent, because a producer", "live%delayed, because it has delayed messages");
+        assertThat(run.err())
+                .contains("live%sent, because a producer", "live%delayed, because it has delayed messages");
     }
 
     @Test
@@ -75,14 +84,20 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
     void pruneKeepsATopicThatAnotherTeamReadsWithoutNamingThatTeam() throws IOException {
         team("read", "");
         apply(0, "read", "topics: [read%events]", "");
-        try (ArgosyClient client = TestClusters.clientBuilder(endpoint()).accessKey("root", Files.readString(folder.resolve(KEY_FILE))).build();
-                SimpleConsumer consumer = client.simpleConsumer("foreign").subscribe("read%events").awaitDuration(Duration.ofMillis(10)).build()) {
+        try (ArgosyClient client = TestClusters.clientBuilder(endpoint())
+                        .accessKey("root", Files.readString(folder.resolve(KEY_FILE)))
+                        .build();
+                SimpleConsumer consumer = client.simpleConsumer("foreign")
+                        .subscribe("read%events")
+                        .awaitDuration(Duration.ofMillis(10))
+                        .build()) {
             await().untilAsserted(() -> {
                 assertThat(consumer.receive(1, Duration.ofSeconds(30))).isEmpty();
                 assertThat(as(OPERATOR, "client list -o json").out()).contains("read%events");
             });
 
-            assertThat(apply(CliExitCodes.PARTIAL, "read", "{topics: {}}", PRUNE).err())
+            assertThat(apply(CliExitCodes.PARTIAL, "read", "{topics: {}}", PRUNE)
+                            .err())
                     .contains("because a connected client uses it")
                     .doesNotContain("foreign");
         }
@@ -96,10 +111,12 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
         String group = "group undelete --replace undo%g";
         assertThat(apply(0, "undo", file, "").err()).doesNotContain("undelete");
         as("root", "produce undo%t -m kept");
-        exits(0, Run.interleaved(
-                "still sending",
-                () -> brokers.values().forEach(broker -> broker.pass(Duration.ofMinutes(1))),
-                applyWords("undo", "{topics: {}, groups: {}}", PRUNE)));
+        exits(
+                0,
+                Run.interleaved(
+                        "still sending",
+                        () -> brokers.values().forEach(broker -> broker.pass(Duration.ofMinutes(1))),
+                        applyWords("undo", "{topics: {}, groups: {}}", PRUNE)));
 
         assertThat(apply(0, "undo", file, "--dry-run").err()).contains(topic, group);
         assertThat(apply(0, "undo", file, "").err()).containsOnlyOnce(topic).containsOnlyOnce(group);
@@ -133,12 +150,16 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
         as(OPERATOR, "user alter odd --certificates-since 2026-01-31T12:00:00.123Z");
         as(OPERATOR, "acl grant odd subscribe group:a|b*");
 
-        assertThat(apply(0, OPERATOR, as(OPERATOR, "export").out(), "--prune --dry-run").out()).startsWith("no changes");
+        assertThat(apply(0, OPERATOR, as(OPERATOR, "export").out(), "--prune --dry-run")
+                        .out())
+                .startsWith("no changes");
     }
 
     @Test
     @LongRun
     void aNamespaceThatNoTopicCouldUseIsRejected() throws IOException {
-        assertThat(apply(CliExitCodes.USAGE, OPERATOR, "namespaces: [exam.ple]", "").err()).contains("exam.ple");
+        assertThat(apply(CliExitCodes.USAGE, OPERATOR, "namespaces: [exam.ple]", "")
+                        .err())
+                .contains("exam.ple");
     }
 }

@@ -47,7 +47,8 @@ final class ApplyPropertyTest extends ApplyCluster {
             try {
                 verify(model, file, user, prune);
             } catch (AssertionError e) {
-                throw new AssertionError("file " + i + " as '" + user + "', prune " + prune + ": " + file + " on " + model.state(), e);
+                throw new AssertionError(
+                        "file " + i + " as '" + user + "', prune " + prune + ": " + file + " on " + model.state(), e);
             }
         }
     }
@@ -59,7 +60,9 @@ final class ApplyPropertyTest extends ApplyCluster {
 
         Run dryRun = Run.of(applyWords(user, file.toString(), options + " --dry-run"));
 
-        assertThat(dryRun.code()).as("%s %s", violations, dryRun).isEqualTo(violations.isEmpty() ? 0 : CliExitCodes.REFUSED);
+        assertThat(dryRun.code())
+                .as("%s %s", violations, dryRun)
+                .isEqualTo(violations.isEmpty() ? 0 : CliExitCodes.REFUSED);
         Run run = apply(dryRun.code(), user, file.toString(), options);
         if (!violations.isEmpty()) {
             assertThat(export()).isEqualTo(model.state());
@@ -71,7 +74,8 @@ final class ApplyPropertyTest extends ApplyCluster {
         assertThat(run.json().path("changes")).isEqualTo(shown);
         assertThat(export()).isEqualTo(expected);
 
-        assertThat(apply(0, user, file.toString(), options).json().get("changes")).isEmpty();
+        assertThat(apply(0, user, file.toString(), options).json().get("changes"))
+                .isEmpty();
         assertThat(export()).isEqualTo(expected);
         model.moveTo(expected);
     }
@@ -84,7 +88,9 @@ final class ApplyPropertyTest extends ApplyCluster {
             ObjectNode topics = file.putObject("topics");
             ObjectNode groups = file.putObject("groups");
             for (String name : List.of(tenant + "%a", tenant + "%b", tenant + "%c", "bank%a", "plain")) {
-                if (model.manages(user, name) ? random.nextInt(5) < 3 : name.equals("bank%a") && random.nextInt(20) == 0) {
+                if (model.manages(user, name)
+                        ? random.nextInt(5) < 3
+                        : name.equals("bank%a") && random.nextInt(20) == 0) {
                     topic(topics.putObject(name), model.state().path("topics").path(name));
                 }
                 if (model.manages(user, name) && random.nextInt(3) == 0) {
@@ -107,10 +113,12 @@ final class ApplyPropertyTest extends ApplyCluster {
         private void topic(ObjectNode topic, JsonNode current) {
             int perHost = Math.max(ApplyModel.queues(current, "g1"), ApplyModel.queues(current, "g2"));
             if (perHost == 0 || random.nextBoolean()) {
-                JsonNode hosts = oneOf(perHost == 0 || random.nextInt(10) == 0
-                        ? "['g1'], ['g1'], ['g2'], ['g1', 'g2']"
-                        : current.path("broker-group") + ", ['g1', 'g2']");
-                topic.put("queues", Math.max(1, perHost + random.nextInt(3)) * hosts.size()).set("broker-group", hosts);
+                JsonNode hosts = oneOf(
+                        perHost == 0 || random.nextInt(10) == 0
+                                ? "['g1'], ['g1'], ['g2'], ['g1', 'g2']"
+                                : current.path("broker-group") + ", ['g1', 'g2']");
+                topic.put("queues", Math.max(1, perHost + random.nextInt(3)) * hosts.size())
+                        .set("broker-group", hosts);
             }
             maybe(topic, "type", "'normal', 'normal', 'normal', 'normal', 'fifo'");
             maybe(topic, "retention", "'1h', '3d', '7d'");

@@ -64,7 +64,7 @@ abstract class GrowingCluster {
                         folder.resolve(group),
                         secret,
                         List.of(namesrv.registrationAddress()))
-                .withRaft(TestClusters.raft(1));
+                .withRaft(raft());
         Broker broker = Broker.start(one.withGroup(group), (exitCode, cause) -> {
             throw new AssertionError(group + " failed", cause);
         });
@@ -72,6 +72,10 @@ abstract class GrowingCluster {
         if (endpoints.put(group, broker.clientAddress().toString()) == null) {
             broker.node().bootstrap().join();
         }
+    }
+
+    BrokerConfig.Raft raft() {
+        return TestClusters.raft(1);
     }
 
     /** Until each group knows the leaders of all. */

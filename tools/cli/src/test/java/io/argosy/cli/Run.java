@@ -12,6 +12,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import picocli.CommandLine;
 
@@ -19,10 +20,28 @@ import picocli.CommandLine;
 public record Run(int code, String out, String err) {
 
     public static Run of(String... args) {
-        StringWriter out = new StringWriter();
-        StringWriter err = new StringWriter();
+        return writingTo(new StringWriter(), new StringWriter(), args);
+    }
+
+    private static Run writingTo(StringWriter out, StringWriter err, String... args) {
         int code = execute(new PrintWriter(out, true), new PrintWriter(err, true), args);
         return new Run(code, out.toString(), err.toString());
+    }
+
+    /** Runs a command, and runs {@code action} on the command's thread when it first prints the text. */
+    public static Run interleaved(String text, Runnable action, String... args) {
+        AtomicBoolean done = new AtomicBoolean();
+        Supplier<StringWriter> watched = () -> new StringWriter() {
+            @Override
+            public void flush() {
+                if (getBuffer().indexOf(text) >= 0 && !done.getAndSet(true)) {
+                    action.run();
+                }
+            }
+        };
+        Run run = writingTo(watched.get(), watched.get(), args);
+        assertThat(done).as("%s", run).isTrue();
+        return run;
     }
 
     /** Returns the exit code. A command without {@code --timeout} gets {@link TestClusters#TIMEOUT}. */

@@ -8,13 +8,16 @@ import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.TextFormatting;
+import io.argosy.admin.query.DeletedResource;
 import io.argosy.admin.query.DescribeCurrentUser;
 import io.argosy.cli.basics.ConfirmationOption;
 import io.argosy.cli.connection.ClusterClientCommand;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -44,7 +47,9 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
             description = "File to apply, or - for standard input. Repeat the option to combine several files")
     private List<Path> files = new ArrayList<>();
 
-    @Option(names = "--dry-run", description = "Validate and show the changes without making them")
+    @Option(
+            names = "--dry-run",
+            description = "Validate and show the changes without making them. The exit code is that of the real run")
     private boolean dryRun;
 
     @Option(
@@ -56,7 +61,8 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
             names = "--prune",
             description = "In the sections that the files contain, also delete unlisted topics, consumer groups and"
                     + " namespaces, and disable unlisted users. Deleted topics and consumer groups can be restored"
-                    + " for 24 hours. Requires --yes, and '...' as the last line of each file")
+                    + " for 24 hours. Resources that are in use are kept; a topic with a recent message is watched for up"
+                    + " to a minute. Requires --yes, and '...' as the last line of each file")
     private boolean prune;
 
     @Option(
@@ -66,6 +72,8 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
 
     @Mixin
     private final ConfirmationOption confirmation = new ConfirmationOption();
+
+    private final Set<String> shownNotes = ConcurrentHashMap.newKeySet();
 
     @Override
     public Integer call() {
@@ -78,27 +86,36 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
                     () -> "--prune removes the resources that the files do not list; --dry-run shows which ones");
         }
         try (AdminClient admin = common.admin()) {
-            Plan plan = plan(admin, desired);
-            List<Change> changes = plan.steps().stream()
-                    .flatMap(step -> step.changes().stream())
-                    .toList();
+            BrokerGroupFanOut each = new BrokerGroupFanOut(common::note);
+            ClusterState cluster = new ClusterState(admin, each);
+            ChangeRunner runner = new ChangeRunner(admin, this::noteOnce);
+            var caller = new DescribeCurrentUser().run(admin, each).caller();
+            Plan plan = new Plan(desired, cluster, new Plan.Options(prune, check, force), caller);
+            addSteps(plan, cluster, runner);
+            List<Plan.Step> steps = check ? plan.steps() : new StepScheduler(cluster, runner, plan).schedule();
+            List<Change> changes =
+                    steps.stream().flatMap(step -> step.changes().stream()).toList();
             if (executes) {
-                execute(plan, changes);
+                execute(plan, steps, changes);
             } else {
                 changes.forEach(this::print);
             }
             report(plan, changes, executes ? changes.size() : 0);
             boolean differs = !plan.kept().isEmpty() || (check && !changes.isEmpty());
-            return differs && (executes || check) ? CliExitCodes.PARTIAL : CliExitCodes.OK;
+            return differs ? CliExitCodes.PARTIAL : CliExitCodes.OK;
         }
     }
 
-    private Plan plan(AdminClient admin, DesiredConfig desired) {
-        BrokerGroupFanOut each = new BrokerGroupFanOut(common::note);
-        ClusterState cluster = new ClusterState(admin, each);
-        ChangeRunner runner = new ChangeRunner(admin, common::note);
-        var caller = new DescribeCurrentUser().run(admin, each).caller();
-        Plan plan = new Plan(desired, cluster, new Plan.Options(prune, check, force), caller);
+    /** Planning and executing a step can produce the same note. */
+    private void noteOnce(String note) {
+        if (shownNotes.add(note)) {
+            common.note(note);
+        }
+    }
+
+    private void addSteps(Plan plan, ClusterState cluster, ChangeRunner runner) {
+        AdminClient admin = runner.admin();
+        DesiredConfig desired = plan.desired();
         if (ConfigSchema.needsClusterSettings(desired.sectionKeys())) {
             new ClusterSettingsPlanner(admin, common, plan).addStep();
         }
@@ -109,13 +126,14 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
             new GroupPlanner(admin, cluster, runner, plan).addSteps();
         }
         plan.validate();
-        return plan;
+        plan.recreationWarnings(ConfigSchema.TOPICS, DeletedResource.Kind.TOPIC).forEach(runner::note);
+        plan.recreationWarnings(ConfigSchema.GROUPS, DeletedResource.Kind.GROUP).forEach(runner::note);
     }
 
     /** Runs the planned configuration changes in order, and stops at the first failure. */
-    private void execute(Plan plan, List<Change> changes) {
+    private void execute(Plan plan, List<Plan.Step> steps, List<Change> changes) {
         int applied = 0;
-        for (Plan.Step step : plan.steps()) {
+        for (Plan.Step step : steps) {
             try {
                 step.action().run();
             } catch (RuntimeException e) {
@@ -123,11 +141,10 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
                 if (!common.output().isTable()) {
                     report(plan, changes, applied);
                 }
-                Change failed = step.changes().get(0);
                 throw new CommandFailure(
                         applied == 0 ? failure.exitCode() : CliExitCodes.PARTIAL,
                         "stopped after " + applied + " of " + TextFormatting.count(changes.size(), "change") + ", at "
-                                + failed.section().describe(failed.name()) + ": " + failure.getMessage()
+                                + step.subject() + ": " + failure.getMessage()
                                 + ". Fix the cause, then run the command again to make the remaining changes");
             }
             step.changes().forEach(this::print);

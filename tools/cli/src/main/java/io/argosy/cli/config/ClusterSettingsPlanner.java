@@ -77,10 +77,11 @@ final class ClusterSettingsPlanner {
         if (changes.isEmpty()) {
             return;
         }
+        ClusterSettings after = edit(before.toBuilder()).build();
         if (!plan.options().checkOnly()) {
-            validate(edit(before.toBuilder()).build());
+            validate(after);
         }
-        plan.add(changes, this::execute);
+        plan.addSettings(changes, after, this::execute);
     }
 
     private void planNamespaces(ClusterSettings.Builder current) {

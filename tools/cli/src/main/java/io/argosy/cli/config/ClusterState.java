@@ -4,11 +4,17 @@ import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.change.GroupSettingsByBrokerGroup;
+import io.argosy.admin.query.DeletedResource;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.BrokerGroupAdmin;
 import io.argosy.client.internal.admin.SettingsRequestBuilder;
 import io.argosy.proto.v1.ClientInfo;
 import io.argosy.proto.v1.ConfigureGroupRequest;
+import io.argosy.proto.v1.DeletedInfo;
+import io.argosy.proto.v1.DescribeCallerRequest;
+import io.argosy.proto.v1.DescribeTopicRequest;
+import io.argosy.proto.v1.DescribeTopicResponse;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicPermission;
 import io.argosy.proto.v1.TopicType;
@@ -16,6 +22,7 @@ import io.argosy.proto.v1.WhenFull;
 import io.argosy.wire.name.ResourceNames;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -23,6 +30,7 @@ import java.util.TreeSet;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +63,13 @@ final class ClusterState {
 
         List<String> hosts() {
             return List.copyOf(places.keySet());
+        }
+
+        /** Returns those of the broker groups that do not host the topic. */
+        List<String> missingIn(List<String> brokerGroups) {
+            return brokerGroups.stream()
+                    .filter(name -> !places.containsKey(name))
+                    .toList();
         }
 
         int queues() {
@@ -100,10 +115,37 @@ final class ClusterState {
      * cluster can use.
      */
     int featureLevel() {
-        return askAll(where -> admin.describe(where).getFeatureLevelInForce()).stream()
+        return askAll(this::featureLevelAt).stream()
                 .mapToInt(GroupResult::answer)
                 .min()
                 .orElseThrow();
+    }
+
+    /** Older brokers report their level only in a replica's description, which needs a permission on the cluster. */
+    private int featureLevelAt(Group where) {
+        return CommandFailure.unless(
+                        CommandFailure::isUnsupported,
+                        () -> admin.ask(where, stub -> stub.describeCaller(DescribeCallerRequest.getDefaultInstance()))
+                                .getFeatureLevel())
+                .filter(level -> level != 0)
+                .orElseGet(() -> admin.describe(where).getFeatureLevelInForce());
+    }
+
+    /** Returns the time until which each deleted topic or consumer group can be restored, by name. */
+    Map<String, Long> restorable(DeletedResource.Kind kind) {
+        return askAll(where -> admin.at(where).deleted(kind == DeletedResource.Kind.GROUP, "")).stream()
+                .flatMap(part -> part.answer().stream())
+                .collect(Collectors.toMap(DeletedInfo::getName, DeletedInfo::getUntilMillis, Math::max));
+    }
+
+    /** Describes the use of a topic in each broker group that hosts it. */
+    List<GroupResult<DescribeTopicResponse>> topicUse(String name) {
+        var request = DescribeTopicRequest.newBuilder()
+                .setName(name)
+                .setWithUse(true)
+                .setWithClients(true)
+                .build();
+        return askAll(where -> admin.ask(where, stub -> stub.describeTopic(request)));
     }
 
     /** Returns all topics by name, including the dead-letter and retry topics. */
@@ -135,6 +177,12 @@ final class ClusterState {
                 .forEach(part -> part.answer().forEach(group -> names.add(group.name())));
         names.removeIf(ClusterState::isInternalGroup);
         return names;
+    }
+
+    boolean hasGroup(String name) {
+        return !GroupSettingsByBrokerGroup.of(admin, each, brokerGroups, name)
+                .having(true)
+                .isEmpty();
     }
 
     static boolean isInternalGroup(String name) {
@@ -175,7 +223,7 @@ final class ClusterState {
         return clients;
     }
 
-    private <T> List<GroupResult<T>> askAll(Function<Group, T> request) {
+    <T> List<GroupResult<T>> askAll(Function<Group, T> request) {
         List<GroupResult<T>> parts = each.ask(admin, brokerGroups, request);
         each.requireAll(
                 "this command needs the configuration of every broker group",

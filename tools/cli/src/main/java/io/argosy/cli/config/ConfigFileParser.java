@@ -1,5 +1,7 @@
 package io.argosy.cli.config;
 
+import static io.argosy.server.config.YamlFile.isNull;
+
 import io.argosy.admin.CliExitCodes;
 import io.argosy.cli.config.DesiredConfig.Resource;
 import io.argosy.server.config.ConfigException;
@@ -249,12 +251,6 @@ final class ConfigFileParser {
             throw new ConfigException(List.of(
                     location(at) + ": the file has more than " + ENTRIES_MAX + " entries after aliases are expanded"));
         }
-    }
-
-    private static boolean isNull(Node node) {
-        return node instanceof ScalarNode scalar
-                && (scalar.getTag().equals(Tag.NULL)
-                        || (scalar.isPlain() && scalar.getValue().matches("~?")));
     }
 
     private static String sectionKeys() {

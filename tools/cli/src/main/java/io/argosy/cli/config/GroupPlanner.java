@@ -7,8 +7,10 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.change.ConfigureGroup;
 import io.argosy.admin.change.GroupSettingsByBrokerGroup;
 import io.argosy.cli.config.DesiredConfig.Resource;
+import io.argosy.client.internal.admin.BrokerGroupChooser;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.DeleteGroupRequest;
+import io.argosy.proto.v1.PlannedChange;
 import io.argosy.wire.access.AccessPermission;
 import java.util.List;
 import java.util.Map;
@@ -25,10 +27,13 @@ record GroupPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
                 existing.getOrDefault(name, ConfigureGroupRequest.getDefaultInstance())));
         for (String name : plan.toPrune(
                 GROUPS,
-                cluster.groupNames(),
+                plan.inScope(AccessPermission.Resource.GROUP, cluster.groupNames()),
                 group -> plan.usedBy(client -> client.getGroup().equals(group)))) {
             plan.requireManage(AccessPermission.Resource.GROUP, name);
-            plan.addDeletion(GROUPS, name, () -> delete(name));
+            plan.add(
+                    Change.deletion(GROUPS, name),
+                    everywhere(PlannedChange.newBuilder().setDeleteGroup(name)),
+                    () -> delete(name));
         }
     }
 
@@ -42,8 +47,17 @@ record GroupPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
                     ConfigureGroupRequest.newBuilder().setName(wanted.name());
             changed.forEach(value -> value.setIn(request));
             plan.requireManage(AccessPermission.Resource.GROUP, wanted.name());
-            plan.add(List.of(change), () -> configure(request.setCreate(!exists).build()));
+            // A consumer may create the consumer group during the run, as soon as its topic exists.
+            plan.add(
+                    change,
+                    everywhere(PlannedChange.newBuilder().setGroup(request)),
+                    () -> configure(request.setCreate(!exists && !cluster.hasGroup(wanted.name()))
+                            .build()));
         });
+    }
+
+    private Map<String, PlannedChange> everywhere(PlannedChange.Builder effect) {
+        return Plan.inEach(BrokerGroupChooser.names(cluster.brokerGroups()), effect);
     }
 
     private void configure(ConfigureGroupRequest request) {

@@ -2,26 +2,39 @@ package io.argosy.cli.config;
 
 import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.format.ControlCharEscaper;
+import io.argosy.admin.query.DeletedResource;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.cli.config.DesiredConfig.Resource;
 import io.argosy.proto.v1.ClientInfo;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.DescribeCallerResponse;
+import io.argosy.proto.v1.PlannedChange;
 import io.argosy.proto.v1.User;
 import io.argosy.wire.access.AccessPermission;
 import io.argosy.wire.access.AccessTable;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The changes that make a cluster match a {@link DesiredConfig}, and the errors that prevent them. */
 final class Plan {
 
-    /** Changes that succeed or fail together, and the code that makes them. */
-    record Step(List<Change> changes, Runnable action) {}
+    /**
+     * Changes that succeed or fail together, and the code that makes them.
+     *
+     * @param effects the change to a topic or consumer group, by the name of each broker group that it affects
+     */
+    record Step(List<Change> changes, Map<String, PlannedChange> effects, Runnable action) {
+
+        String subject() {
+            return changes.get(0).section().describe(changes.get(0).name());
+        }
+    }
 
     /**
      * A resource, such as a topic, that is missing from the configuration files but that {@code --prune} does not
@@ -55,6 +68,7 @@ final class Plan {
     private final List<Step> deletions = new ArrayList<>();
     private final List<Kept> kept = new ArrayList<>();
     private int unlisted;
+    private Optional<ClusterSettings> settings = Optional.empty();
 
     Plan(DesiredConfig desired, ClusterState cluster, Options options, DescribeCallerResponse caller) {
         this.desired = desired;
@@ -86,8 +100,8 @@ final class Plan {
     }
 
     /**
-     * Returns the planned steps in execution order. Deletions of topics and consumer groups come last, so that none is
-     * deleted if an earlier step fails.
+     * Returns the planned steps in their preferred order. Deletions of topics and consumer groups come last, so that
+     * none is deleted if an earlier step fails.
      */
     List<Step> steps() {
         return Stream.concat(updates.stream(), deletions.stream()).toList();
@@ -105,12 +119,38 @@ final class Plan {
         return unlisted;
     }
 
-    void add(List<Change> changes, Runnable action) {
-        updates.add(new Step(changes, action));
+    /** Returns the cluster-wide settings after the first step, if that step changes them. */
+    Optional<ClusterSettings> settings() {
+        return settings;
     }
 
-    void addDeletion(Section<?, ?> section, String name, Runnable action) {
-        deletions.add(new Step(List.of(Change.deletion(section, name)), action));
+    void addSettings(List<Change> changes, ClusterSettings after, Runnable action) {
+        settings = Optional.of(after);
+        updates.add(0, new Step(changes, Map.of(), action));
+    }
+
+    void add(Change change, Map<String, PlannedChange> effects, Runnable action) {
+        (change.action() == Change.Action.DELETE ? deletions : updates).add(new Step(List.of(change), effects, action));
+    }
+
+    /** Returns the same effect for each of the broker groups. */
+    static Map<String, PlannedChange> inEach(List<String> brokerGroups, PlannedChange.Builder effect) {
+        return brokerGroups.stream().collect(Collectors.toMap(name -> name, name -> effect.build()));
+    }
+
+    /** Returns a warning for each resource of the section that is created although a deleted one can be restored. */
+    List<String> recreationWarnings(Section<?, ?> section, DeletedResource.Kind kind) {
+        List<String> created = updates.stream()
+                .flatMap(step -> step.changes().stream())
+                .filter(change -> change.section().equals(section) && change.action() == Change.Action.CREATE)
+                .map(Change::name)
+                .toList();
+        Map<String, Long> restorable =
+                created.isEmpty() || featureLevel < Feature.UNDO.level() ? Map.of() : cluster.restorable(kind);
+        return created.stream()
+                .flatMap(name ->
+                        Stream.ofNullable(restorable.get(name)).map(until -> kind.recreationWarning(name, until)))
+                .toList();
     }
 
     void reject(String problem) {
@@ -195,14 +235,30 @@ final class Plan {
                 .map(client -> "the connected client " + ControlCharEscaper.shown(client.getClientId()) + " uses it");
     }
 
+    /**
+     * Returns the topics or consumer groups that the caller's files are responsible for: those that it manages, and not
+     * those of other teams that it only uses. A caller that manages none, such as a job that detects drift, gets all.
+     */
+    List<String> inScope(AccessPermission.Resource type, Collection<String> names) {
+        boolean managesAny = caller.getGrantsList().stream()
+                .anyMatch(grant -> grant.getAction() == AccessPermission.Action.MANAGE.proto()
+                        && !grant.getResource().equals("cluster"));
+        return names.stream()
+                .filter(name -> !managesAny || missingPermission(type, name).isEmpty())
+                .toList();
+    }
+
     /** Rejects the plan if the caller may not change the topic or consumer group. */
     void requireManage(AccessPermission.Resource type, String name) {
-        AccessPermission needed = AccessPermission.to(AccessPermission.Action.MANAGE, type, name);
-        if (!options.checkOnly
-                && !caller.getSuperuser()
-                && callerPermissions.explainGrant(caller.getUser(), needed).isEmpty()) {
-            reject("user " + caller.getUser() + " lacks the permission '" + needed + "'");
+        if (!options.checkOnly) {
+            missingPermission(type, name)
+                    .ifPresent(needed -> reject("user " + caller.getUser() + " lacks the permission '" + needed + "'"));
         }
+    }
+
+    private Optional<AccessPermission> missingPermission(AccessPermission.Resource type, String name) {
+        return Optional.of(AccessPermission.to(AccessPermission.Action.MANAGE, type, name))
+                .filter(needed -> !caller.getSuperuser() && !callerPermissions.allows(caller.getUser(), needed));
     }
 
     void requireLevel(String subject, int level) {

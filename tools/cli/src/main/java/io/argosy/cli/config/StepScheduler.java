@@ -13,7 +13,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 
@@ -32,20 +31,24 @@ record StepScheduler(ClusterState cluster, ChangeRunner runner, Plan plan) {
         int rejectedBefore = Integer.MAX_VALUE;
         while (true) {
             List<Step> tried = steps;
-            SortedMap<Integer, String> rejected = rejections(tried);
+            Map<Integer, String> rejected = rejections(tried);
             if (rejected.isEmpty() || rejected.size() >= rejectedBefore) {
                 rejected.forEach((index, error) -> plan.reject(tried.get(index).subject() + ": " + error));
                 plan.validate();
                 return tried;
             }
             rejectedBefore = rejected.size();
-            steps = IntStream.range(0, tried.size()).boxed().sorted(Comparator.comparing(rejected::containsKey)).map(tried::get).toList();
+            steps = IntStream.range(0, tried.size())
+                    .boxed()
+                    .sorted(Comparator.comparing(rejected::containsKey))
+                    .map(tried::get)
+                    .toList();
         }
     }
 
     /** Returns the errors by the index of their step. */
-    private SortedMap<Integer, String> rejections(List<Step> steps) {
-        SortedMap<Integer, String> rejected = new TreeMap<>();
+    private Map<Integer, String> rejections(List<Step> steps) {
+        Map<Integer, String> rejected = new TreeMap<>();
         if (!steps.isEmpty()) {
             cluster.askAll(where -> rejectionsAt(where, steps)).forEach(part -> rejected.putAll(part.answer()));
         }
@@ -71,14 +74,17 @@ record StepScheduler(ClusterState cluster, ChangeRunner runner, Plan plan) {
     }
 
     private Map<Integer, String> check(Group where, CheckChangesRequest request) {
-        boolean fits = request.getChangesCount() <= TopicLimits.CHECKED_CHANGES_MAX && request.getSerializedSize() <= REQUEST_BYTES_MAX;
+        boolean fits = request.getChangesCount() <= TopicLimits.CHECKED_CHANGES_MAX
+                && request.getSerializedSize() <= REQUEST_BYTES_MAX;
         Optional<CheckChangesResponse> response = fits
-                ? CommandFailure.unless(StepScheduler::isTooOld, () -> runner.admin().ask(where, stub -> stub.checkChanges(request)))
+                ? CommandFailure.unless(
+                        StepScheduler::isTooOld, () -> runner.admin().ask(where, stub -> stub.checkChanges(request)))
                 : Optional.empty();
         if (response.isEmpty() && request.getChangesCount() > 0) {
-            runner.note("warning: broker group " + where.name() + " cannot check quotas and reserves in advance, because "
-                    + (fits ? "it runs an older version" : "there are too many changes")
-                    + ". It may still reject a change");
+            runner.note(
+                    "warning: broker group " + where.name() + " cannot check quotas and reserves in advance, because "
+                            + (fits ? "it runs an older version" : "there are too many changes")
+                            + ". It may still reject a change");
         }
         return response.map(CheckChangesResponse::getRejectionsMap).orElse(Map.of());
     }
@@ -90,7 +96,8 @@ record StepScheduler(ClusterState cluster, ChangeRunner runner, Plan plan) {
 
     /** Returns the part of the settings that limits the caller's changes. */
     private ClusterSettings limitsOf(ClusterSettings all) {
-        ClusterSettings.Builder limits = all.toBuilder().clearUsers().clearGrants().clearLockedKeys();
+        ClusterSettings.Builder limits =
+                all.toBuilder().clearUsers().clearGrants().clearLockedKeys();
         all.getUsersList().stream()
                 .filter(user -> user.getName().equals(plan.callerName()))
                 .forEach(user -> limits.addUsers(user.toBuilder().clearSecrets()));

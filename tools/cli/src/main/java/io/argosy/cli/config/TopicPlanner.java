@@ -8,28 +8,27 @@ import static io.argosy.cli.config.ConfigSchema.TOPICS;
 import static io.argosy.cli.config.ConfigSchema.TYPE;
 
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.change.AlterTopic;
-import io.argosy.admin.change.CreateTopic;
+import io.argosy.admin.Sleeper;
 import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.cli.config.ClusterState.TopicState;
 import io.argosy.cli.config.DesiredConfig.Resource;
 import io.argosy.cli.topics.TopicBrokerGroupSpreader;
+import io.argosy.cli.topics.TopicUsageProbe;
 import io.argosy.client.internal.admin.BrokerGroupChooser;
 import io.argosy.client.internal.admin.TopicChangePlanner;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.ClientInfo;
 import io.argosy.proto.v1.DeleteTopicRequest;
+import io.argosy.proto.v1.PlannedChange;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.wire.access.AccessPermission;
 import io.argosy.wire.name.ResourceNames;
-import java.time.Duration;
+import io.argosy.wire.name.ShellQuoting;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 
 /** Plans the changes to topics: their creation, their broker groups, their settings and their deletion. */
 record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner, Plan plan) {
@@ -37,16 +36,25 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
     void addSteps() {
         Map<String, TopicState> existing = cluster.topics();
         // Lower reserves first, so that one file can move a part of the reserve pool from one topic to another.
-        plan.desired().resources(TOPICS).values().stream()
-                .sorted(Comparator.comparing(
-                        wanted -> !lowersReserve(wanted, existing.getOrDefault(wanted.name(), TopicState.ABSENT))))
-                .forEach(wanted -> addStep(wanted, existing.getOrDefault(wanted.name(), TopicState.ABSENT)));
-        List<String> prunable = existing.keySet().stream()
-                .filter(ResourceNames::creatableBySend)
-                .toList();
-        for (String name : plan.toPrune(TOPICS, prunable, this::reasonToKeep)) {
+        List<Runnable> later = new ArrayList<>();
+        plan.desired()
+                .resources(TOPICS)
+                .forEach((name, wanted) -> planTopic(wanted, existing.getOrDefault(name, TopicState.ABSENT), later));
+        later.forEach(Runnable::run);
+
+        List<String> prunable = plan.inScope(
+                AccessPermission.Resource.TOPIC,
+                existing.keySet().stream()
+                        .filter(ResourceNames::creatableBySend)
+                        .toList());
+        var probe = new TopicUsageProbe(System::nanoTime, Sleeper::sleep, runner::note);
+        for (String name : plan.toPrune(TOPICS, prunable, topic -> reasonToKeep(topic, probe))) {
             plan.requireManage(AccessPermission.Resource.TOPIC, name);
-            plan.addDeletion(TOPICS, name, () -> delete(name));
+            List<String> hosts = existing.getOrDefault(name, TopicState.ABSENT).hosts();
+            plan.add(
+                    Change.deletion(TOPICS, name),
+                    Plan.inEach(hosts, PlannedChange.newBuilder().setDeleteTopic(name)),
+                    () -> delete(name));
         }
     }
 
@@ -57,34 +65,61 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
     }
 
     /**
-     * Returns why {@code --prune} must not delete the topic, or empty if no connected client uses it. Brokers report
+     * Returns why {@code --prune} must not delete the topic, or empty if it is not in use. Brokers report
      * only a limited number of topics per client, so a client that exceeds this number is assumed to use every topic.
      */
-    private Optional<String> reasonToKeep(String topic) {
+    private Optional<String> reasonToKeep(String topic, TopicUsageProbe probe) {
         return plan.usedBy(client -> client.getTopicsList().contains(topic))
                 .or(() -> cluster.clients().stream()
                         .filter(ClientInfo::getMoreTopics)
                         .findFirst()
                         .map(client -> "the connected client " + ControlCharEscaper.shown(client.getClientId())
                                 + " uses more topics than the brokers list. If it does not use this one, run 'argosy"
-                                + " topic delete " + topic + "'"));
+                                + " topic delete " + topic + "'"))
+                .or(() -> probe.use(topic, !plan.options().checkOnly(), () -> cluster.topicUse(topic))
+                        .map(use -> use + ". To delete it anyway, run 'argosy topic delete "
+                                + ShellQuoting.quoteLast(topic) + "'"));
     }
 
-    private void addStep(Resource<TopicState, AlterTopicRequest.Builder> wanted, TopicState current) {
+    /** Adds a step that lowers the topic's reserve at once, and leaves any other step to {@code later}. */
+    private void planTopic(
+            Resource<TopicState, AlterTopicRequest.Builder> wanted, TopicState current, List<Runnable> later) {
         if (!current.exists() && !ResourceNames.creatableBySend(wanted.name())) {
             runner.note("note: topic " + wanted.name()
                     + " is skipped, because the brokers have not created it yet; apply the file again when it exists");
             return;
         }
-        plan.change(TOPICS, wanted, current.exists(), current, wanted.changedFrom(current))
-                .ifPresent(change -> {
-                    List<String> hosts = hosts(wanted, current);
-                    problem(wanted, current, hosts)
-                            .ifPresent(problem ->
-                                    plan.reject(wanted.location() + ": topic " + wanted.name() + ": " + problem));
-                    plan.requireManage(AccessPermission.Resource.TOPIC, wanted.name());
-                    plan.add(List.of(change), () -> update(wanted, current, hosts));
-                });
+        var changed = wanted.changedFrom(current);
+        if (current.exists() && changed.isEmpty()) {
+            return;
+        }
+        plan.requireManage(AccessPermission.Resource.TOPIC, wanted.name());
+        List<String> hosts = hosts(wanted, current);
+        Optional<String> problem = problem(wanted, current, hosts);
+        if (problem.isPresent()) {
+            plan.reject(wanted.location() + ": topic " + wanted.name() + ": " + problem.get());
+        } else if (!lowersReserve(wanted, current)) {
+            later.add(() -> addStep(wanted, changed, current, hosts));
+        } else if (current.missingIn(hosts).isEmpty()) {
+            addStep(wanted, changed, current, hosts);
+        } else {
+            // The topic frees a reserve in its current broker groups, but needs one in the added broker groups.
+            var settings = TopicUpdate.withoutPlacement(wanted);
+            addStep(settings, settings.changedFrom(current), current, current.hosts());
+            var placement = changed.stream().filter(TopicUpdate::isPlacement).toList();
+            later.add(() -> addStep(wanted, placement, current, hosts));
+        }
+    }
+
+    private void addStep(
+            Resource<TopicState, AlterTopicRequest.Builder> wanted,
+            List<Setting.Value<TopicState, AlterTopicRequest.Builder, ?>> shown,
+            TopicState current,
+            List<String> hosts) {
+        TopicUpdate update = new TopicUpdate(cluster, runner, wanted, current, hosts);
+        plan.change(TOPICS, wanted, current.exists(), current, shown)
+                .ifPresent(change ->
+                        plan.add(change, plan.options().checkOnly() ? Map.of() : update.effects(), update::run));
     }
 
     /**
@@ -125,7 +160,7 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
                     + ", and a broker group cannot be removed from a topic; correct broker-group or groups");
         }
         List<String> available = BrokerGroupChooser.names(BrokerGroupChooser.staying(cluster.brokerGroups()));
-        return available.containsAll(added(current, hosts)) && count == hosts.size()
+        return available.containsAll(current.missingIn(hosts)) && count == hosts.size()
                 ? Optional.empty()
                 : Optional.of("the file asks for " + (count > hosts.size() ? count + " broker groups" : hosts)
                         + ", but the broker groups that accept topics are " + available);
@@ -133,7 +168,7 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
 
     private static Optional<String> spreadProblem(
             Resource<TopicState, AlterTopicRequest.Builder> wanted, TopicState current, List<String> hosts) {
-        List<String> added = added(current, hosts);
+        List<String> added = current.missingIn(hosts);
         TopicType type = wanted.get(TYPE)
                 .map(Setting.Value::value)
                 .orElse(current.settings().getType());
@@ -142,12 +177,13 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
             return Optional.of("a topic of type fifo " + TopicChangePlanner.FIFO_IN_ONE);
         }
         return current.exists() && !added.isEmpty()
-                ? TopicBrokerGroupSpreader.problem(current.settings())
+                ? TopicBrokerGroupSpreader.problem(
+                        current.settings().toBuilder().setType(type).build())
                 : Optional.empty();
     }
 
     private static Optional<String> queuesProblem(int queues, TopicState current, List<String> hosts) {
-        int min = current.queues() + added(current, hosts).size();
+        int min = current.queues() + current.missingIn(hosts).size();
         if (queues < min) {
             return Optional.of("queues must be at least " + min + ", not " + queues + ", because "
                     + (queues < current.queues()
@@ -157,63 +193,6 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
         return queues > (long) TopicLimits.QUEUES_MAX * hosts.size()
                 ? Optional.of("a topic can have at most " + TopicLimits.QUEUES_MAX + " queues in each broker group")
                 : Optional.empty();
-    }
-
-    private static List<String> added(TopicState current, List<String> hosts) {
-        return hosts.stream().filter(name -> !current.hosts().contains(name)).toList();
-    }
-
-    /**
-     * Creates the topic in those of the given broker groups that lack it. Then changes the topic's settings that still
-     * differ from the configuration file.
-     */
-    private void update(Resource<TopicState, AlterTopicRequest.Builder> wanted, TopicState before, List<String> hosts) {
-        TopicState current = before;
-        if (!added(before, hosts).isEmpty()) {
-            place(request(wanted, before), before, hosts);
-            current = cluster.topic(wanted.name());
-        }
-        AlterTopicRequest request = request(wanted, current);
-        if (!request.toBuilder().clearName().build().equals(AlterTopicRequest.getDefaultInstance())) {
-            runner.apply(new AlterTopic(request, false), List.of());
-        }
-    }
-
-    private static AlterTopicRequest request(
-            Resource<TopicState, AlterTopicRequest.Builder> wanted, TopicState current) {
-        AlterTopicRequest.Builder request = AlterTopicRequest.newBuilder().setName(wanted.name());
-        wanted.changedFrom(current).forEach(value -> value.setIn(request));
-        return request.build();
-    }
-
-    private void place(AlterTopicRequest settings, TopicState current, List<String> hosts) {
-        String name = settings.getName();
-        int queues = settings.getQueueCount();
-        if (!current.exists()) {
-            long retentionMillis = settings.getRetentionMillis();
-            runner.apply(
-                    new CreateTopic(
-                            name,
-                            queues == 0 ? null : queues,
-                            hosts.size(),
-                            retentionMillis == 0 ? null : Duration.ofMillis(retentionMillis),
-                            settings.getWhenFull(),
-                            settings.getReserveBytes(),
-                            settings.getType(),
-                            true),
-                    hosts);
-            return;
-        }
-        List<String> added = added(current, hosts);
-        // Compute the number of queues for each added broker group, rounding down. Any remaining queues are added
-        // afterwards, when the topic's settings are updated.
-        OptionalInt share = queues == 0
-                ? OptionalInt.empty()
-                : OptionalInt.of(Math.min(queues / hosts.size(), (queues - current.queues()) / added.size()));
-        runner.run(
-                List.of(),
-                each -> TopicBrokerGroupSpreader.spread(
-                        admin, each, name, cluster.brokerGroups(current.hosts()), cluster.brokerGroups(added), share));
     }
 
     private void delete(String name) {

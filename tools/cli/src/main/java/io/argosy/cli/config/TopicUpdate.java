@@ -26,14 +26,29 @@ import java.util.TreeMap;
  *
  * @param hosts the broker groups that host the topic afterwards
  */
-record TopicUpdate(ClusterState cluster, ChangeRunner runner, Resource<TopicState, AlterTopicRequest.Builder> wanted, TopicState before, List<String> hosts) {
+record TopicUpdate(
+        ClusterState cluster,
+        ChangeRunner runner,
+        Resource<TopicState, AlterTopicRequest.Builder> wanted,
+        TopicState before,
+        List<String> hosts) {
 
-    private static final List<Setting<TopicState, AlterTopicRequest.Builder, ?>> PLACEMENT =
-            List.of(ConfigSchema.QUEUES, ConfigSchema.BROKER_GROUP, ConfigSchema.BROKER_GROUP_COUNT);
+    /** Returns whether the value decides the number of the topic's queues or their broker groups. */
+    static boolean isPlacement(Setting.Value<?, ?, ?> value) {
+        return List.of(
+                        ConfigSchema.QUEUES.name(),
+                        ConfigSchema.BROKER_GROUP.name(),
+                        ConfigSchema.BROKER_GROUP_COUNT.name())
+                .contains(value.setting().name());
+    }
 
-    static Resource<TopicState, AlterTopicRequest.Builder> withoutPlacement(Resource<TopicState, AlterTopicRequest.Builder> topic) {
-        return new Resource<>(topic.name(), topic.location(), topic.directory(),
-                topic.values().stream().filter(value -> !PLACEMENT.contains(value.setting())).toList());
+    static Resource<TopicState, AlterTopicRequest.Builder> withoutPlacement(
+            Resource<TopicState, AlterTopicRequest.Builder> topic) {
+        return new Resource<>(
+                topic.name(),
+                topic.location(),
+                topic.directory(),
+                topic.values().stream().filter(value -> !isPlacement(value)).toList());
     }
 
     /** Returns what {@link #run} changes in each broker group. */
@@ -41,21 +56,36 @@ record TopicUpdate(ClusterState cluster, ChangeRunner runner, Resource<TopicStat
         AlterTopicRequest request = request(before);
         Map<String, PlannedChange> effects = new HashMap<>();
         if (!before.exists()) {
-            List<String> order = BrokerGroupChooser.names(BrokerGroupChooser.hostsFor(wanted.name(), cluster.brokerGroups(hosts)));
+            List<String> order =
+                    BrokerGroupChooser.names(BrokerGroupChooser.hostsFor(wanted.name(), cluster.brokerGroups(hosts)));
             List<Integer> shares = TopicPlacementPolicy.shares(request.getQueueCount(), order.size());
             for (int i = 0; i < order.size(); i++) {
-                effects.put(order.get(i), PlannedChange.newBuilder().setTopic(request.toBuilder().setQueueCount(shares.get(i))).build());
+                effects.put(
+                        order.get(i),
+                        PlannedChange.newBuilder()
+                                .setTopic(request.toBuilder().setQueueCount(shares.get(i)))
+                                .build());
             }
             return effects;
         }
         List<String> added = before.missingIn(hosts);
         SpreadTopicRequest spread = added.isEmpty()
                 ? SpreadTopicRequest.getDefaultInstance()
-                : TopicBrokerGroupSpreader.request(runner.admin(), new BrokerGroupFanOut(runner::note), wanted.name(), cluster.brokerGroups(before.hosts()), addedQueues());
+                : TopicBrokerGroupSpreader.request(
+                        runner.admin(),
+                        new BrokerGroupFanOut(runner::note),
+                        wanted.name(),
+                        cluster.brokerGroups(before.hosts()),
+                        addedQueues());
         SortedMap<String, TopicInfo> places = new TreeMap<>(before.places());
         added.forEach(host -> places.put(host, spread.getLike()));
-        new TopicChangePlanner(request, places).requests(0).forEach((host, alter) -> effects.put(
-                host, added.contains(host) ? altered(spread, alter) : PlannedChange.newBuilder().setTopic(alter).build()));
+        new TopicChangePlanner(request, places)
+                .requests(0)
+                .forEach((host, alter) -> effects.put(
+                        host,
+                        added.contains(host)
+                                ? altered(spread, alter)
+                                : PlannedChange.newBuilder().setTopic(alter).build()));
         return effects;
     }
 
@@ -65,7 +95,9 @@ record TopicUpdate(ClusterState cluster, ChangeRunner runner, Resource<TopicStat
         if (alter.hasReserveBytes()) {
             like.setReserveBytes(alter.getReserveBytes());
         }
-        return PlannedChange.newBuilder().setSpread(spread.toBuilder().setLike(like)).build();
+        return PlannedChange.newBuilder()
+                .setSpread(spread.toBuilder().setLike(like))
+                .build();
     }
 
     void run() {
@@ -74,9 +106,18 @@ record TopicUpdate(ClusterState cluster, ChangeRunner runner, Resource<TopicStat
             create(request(before));
         } else if (!added.isEmpty()) {
             // The added broker groups copy the settings, and may not accept the old type or reserve.
-            alter(request(cluster.topic(wanted.name())).toBuilder().clearQueueCount().build());
-            runner.run(List.of(), each -> TopicBrokerGroupSpreader.spread(
-                    runner.admin(), each, wanted.name(), cluster.brokerGroups(before.hosts()), cluster.brokerGroups(added), addedQueues()));
+            alter(request(cluster.topic(wanted.name())).toBuilder()
+                    .clearQueueCount()
+                    .build());
+            runner.run(
+                    List.of(),
+                    each -> TopicBrokerGroupSpreader.spread(
+                            runner.admin(),
+                            each,
+                            wanted.name(),
+                            cluster.brokerGroups(before.hosts()),
+                            cluster.brokerGroups(added),
+                            addedQueues()));
         }
         alter(request(added.isEmpty() ? before : cluster.topic(wanted.name())));
     }
@@ -86,7 +127,9 @@ record TopicUpdate(ClusterState cluster, ChangeRunner runner, Resource<TopicStat
         int queues = request(before).getQueueCount();
         return queues == 0
                 ? OptionalInt.empty()
-                : OptionalInt.of(Math.min(queues / hosts.size(), (queues - before.queues()) / before.missingIn(hosts).size()));
+                : OptionalInt.of(Math.min(
+                        queues / hosts.size(),
+                        (queues - before.queues()) / before.missingIn(hosts).size()));
     }
 
     private AlterTopicRequest request(TopicState current) {

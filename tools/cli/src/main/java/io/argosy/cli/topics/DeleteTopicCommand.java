@@ -39,12 +39,6 @@ import picocli.CommandLine.Parameters;
         footer = "argosy topic delete orders --yes")
 final class DeleteTopicCommand extends MultiBrokerGroupCommand {
 
-    /**
-     * If the topic's newest message is younger than this, the confirmation prompt warns that producers are still
-     * sending.
-     */
-    private static final long SENDING_MILLIS = 60_000;
-
     private static final String FIFO_WARNING =
             "this FIFO topic can lose its order if you restore it later. Producers may auto-create the"
                     + " topic again, and consumers then receive the new messages before the restored ones. To"
@@ -154,7 +148,7 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
     }
 
     /** Merges the topic descriptions of several broker groups into one. */
-    private static DescribeTopicResponse merge(List<GroupResult<DescribeTopicResponse>> places) {
+    static DescribeTopicResponse merge(List<GroupResult<DescribeTopicResponse>> places) {
         DescribeTopicResponse.Builder all = DescribeTopicResponse.newBuilder();
         Set<String> readers = new TreeSet<>();
         for (GroupResult<DescribeTopicResponse> place : places) {
@@ -164,6 +158,7 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
                     .addAllQueues(one.getQueuesList())
                     .setWaitingMessages(all.getWaitingMessages() + one.getWaitingMessages())
                     .setOpenTransactions(all.getOpenTransactions() + one.getOpenTransactions())
+                    .setHasClients(all.getHasClients() || one.getHasClients())
                     .setMoreWaiting(all.getMoreWaiting() || one.getMoreWaiting());
         }
         places.stream()
@@ -215,7 +210,7 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
             text.append("; the newest message is ")
                     .append(Durations.format(Duration.ofSeconds(ageMillis / 1000)))
                     .append(" old");
-            if (ageMillis < SENDING_MILLIS) {
+            if (ageMillis < TopicUsageProbe.SENDING.toMillis()) {
                 text.append(". Producers are still sending, so the next message re-creates the topic if"
                         + " topic.autoCreate is on. Stop the producers first");
             }

@@ -56,6 +56,14 @@ public final class TopicBrokerGroupSpreader {
             List<Group> places,
             List<Group> targets,
             OptionalInt queues) {
+        SpreadTopicRequest request = request(admin, each, topic, places, queues);
+        CommandFailure.rejectIf(problem(request.getLike()));
+        return send(admin, each, request, targets);
+    }
+
+    /** Returns the request that {@link #spread} would send to each target. */
+    public static SpreadTopicRequest request(
+            AdminClient admin, BrokerGroupFanOut each, String topic, List<Group> places, OptionalInt queues) {
         DescribeTopicRequest question = DescribeTopicRequest.newBuilder()
                 .setName(topic)
                 .setWithReaders(true)
@@ -68,7 +76,6 @@ public final class TopicBrokerGroupSpreader {
                 "or restart the name servers if the broker group is permanently gone");
         Map<String, TopicReader> readers = new TreeMap<>();
         for (GroupResult<DescribeTopicResponse> part : described) {
-            CommandFailure.rejectIf(problem(part.answer().getTopic()));
             CommandFailure.rejectIf(
                     !part.answer().getAllReaders(),
                     "broker group " + part.group().name() + " did not list all consumer groups of topic " + topic
@@ -77,11 +84,20 @@ public final class TopicBrokerGroupSpreader {
             part.answer().getReadersList().forEach(reader -> readers.putIfAbsent(reader.getGroup(), reader));
         }
         TopicSettingsByBrokerGroup known = TopicSettingsByBrokerGroup.of(described, DescribeTopicResponse::getTopic);
-        SpreadTopicRequest request = SpreadTopicRequest.newBuilder()
+        TopicInfo.Builder like =
+                known.newest().toBuilder().setQueueCount(queues.orElse(Collections.max(known.queueCounts())));
+        if (known.parts().stream().anyMatch(part -> part.answer().getType() == TopicType.TOPIC_TYPE_FIFO)) {
+            like.setType(TopicType.TOPIC_TYPE_FIFO); // The type is not synchronized between broker groups.
+        }
+        return SpreadTopicRequest.newBuilder()
                 .setName(topic)
-                .setLike(known.newest().toBuilder().setQueueCount(queues.orElse(Collections.max(known.queueCounts()))))
+                .setLike(like)
                 .addAllReaders(readers.values())
                 .build();
+    }
+
+    private static List<GroupResult<TopicInfo>> send(
+            AdminClient admin, BrokerGroupFanOut each, SpreadTopicRequest request, List<Group> targets) {
         List<GroupResult<TopicInfo>> created = each.change(
                 admin,
                 targets,

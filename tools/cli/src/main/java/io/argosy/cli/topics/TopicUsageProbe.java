@@ -39,11 +39,13 @@ public final class TopicUsageProbe {
      * @param waits if false, a recent message counts as use
      * @param describe describes the topic, with its use and clients, in each broker group that hosts it
      */
-    public Optional<String> use(String name, boolean waits, Supplier<List<GroupResult<DescribeTopicResponse>>> describe) {
+    public Optional<String> use(
+            String name, boolean waits, Supplier<List<GroupResult<DescribeTopicResponse>>> describe) {
         for (boolean first = true; ; first = false) {
             Duration watched = Duration.ofNanos(nanoClock.getAsLong() - startNanos);
             DescribeTopicResponse topic = DeleteTopicCommand.merge(describe.get());
-            Duration age = topic.hasNewestMessageAgeMillis() ? Duration.ofMillis(topic.getNewestMessageAgeMillis()) : SENDING;
+            Duration age =
+                    topic.hasNewestMessageAgeMillis() ? Duration.ofMillis(topic.getNewestMessageAgeMillis()) : SENDING;
             Optional<String> use = reportedUse(topic);
             if (use.isPresent() || age.compareTo(SENDING) >= 0) {
                 return use;
@@ -52,8 +54,8 @@ public final class TopicUsageProbe {
                 return Optional.of("a producer has sent to it within the last " + Durations.format(SENDING));
             }
             if (first) {
-                notes.accept("note: topic " + name + " has a recent message; waiting up to "
-                        + Durations.format(SENDING) + " to see whether producers are still sending");
+                notes.accept("note: topic " + name + " has a recent message; waiting up to " + Durations.format(SENDING)
+                        + " to see whether producers are still sending");
             }
             sleeper.accept(POLL_INTERVAL);
         }

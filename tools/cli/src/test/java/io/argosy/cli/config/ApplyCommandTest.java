@@ -58,6 +58,11 @@ final class ApplyCommandTest {
         return run;
     }
 
+    private static Run partial(Run run) {
+        assertThat(run.code()).as(run.out() + run.err()).isEqualTo(CliExitCodes.PARTIAL);
+        return run;
+    }
+
     /** Runs a command whose words are separated by spaces, and requires it to succeed. */
     private Run argosy(String line) {
         return ok(Run.at(cluster, line.split(" ", -1)));
@@ -75,10 +80,14 @@ final class ApplyCommandTest {
     }
 
     private Run applyAs(String user, String yaml, String... options) throws IOException {
+        return Run.of(wordsAs(user, yaml, options));
+    }
+
+    private String[] wordsAs(String user, String yaml, String... options) throws IOException {
         List<String> words = new ArrayList<>(List.of(applyWords(yaml, options)));
         Path secret = Files.writeString(folder.resolve("login"), SECRET);
         words.addAll(List.of("-e", cluster.endpoints(), "--user", user, "--user-secret-file", secret.toString()));
-        return Run.of(words.toArray(String[]::new));
+        return words.toArray(String[]::new);
     }
 
     private JsonNode exported(String pointer) throws IOException {
@@ -102,7 +111,7 @@ final class ApplyCommandTest {
                 "user alter app --disabled true --bytes-in 1 --messages-in 2 --bytes-out 3 --messages-out 4"
                         + " --connections 5 --topics 6 --groups 7 --queues 8 --certificates-since 2026-01-31T12:00:00Z",
                 "acl grant app publish topic:shop%*",
-                "acl grant * describe cluster",
+                "acl grant * describe topic:public",
                 "cluster access log")) {
             argosy(line);
         }
@@ -113,7 +122,7 @@ final class ApplyCommandTest {
                 cluster:
                   access: log
                   permissions-for-all:
-                    - describe cluster
+                    - describe topic:public
                 namespaces:
                   shop:
                     reserve: 1MiB
@@ -254,14 +263,18 @@ final class ApplyCommandTest {
     @Test
     void aRerunCompletesAnApplyThatStoppedBetweenTwoChanges() throws IOException {
         Files.writeString(folder.resolve("tenant.secret"), SECRET);
-        ok(apply("users: {tenant: {secret-from: tenant.secret, topics: 1, permissions: [manage topic:t-*]}}"));
+        ok(apply("users: {tenant: {secret-from: tenant.secret, permissions: [manage topic:t-*]}}"));
         ok(apply("cluster: {access: on}", "--force"));
-        String file = "topics: {t-1: {broker-group: g1}, t-2: {broker-group: g1}, t-3: {broker-group: g1}}";
+        argosy("topic create t-1 --broker-group g1");
+        String file = "topics: {t-1: {retention: 1h}, t-2: {broker-group: g1}, t-3: {broker-group: g1}}";
         try {
             assertThat(applyAs("tenant", "topics: [t-1, foreign]").err())
                     .contains("nothing was changed", "lacks the permission 'manage topic:foreign'");
 
-            Run stopped = applyAs("tenant", file, "-o", "json");
+            Run stopped = Run.interleaved(
+                    "retention period of topic t-1",
+                    () -> argosy("user alter tenant --topics 1"),
+                    wordsAs("tenant", file, "-o", "json"));
 
             assertThat(stopped.code()).as(stopped.err()).isEqualTo(CliExitCodes.PARTIAL);
             assertThat(stopped.err()).contains("stopped after 1 of 3 changes, at topic t-2", "quota");
@@ -301,7 +314,8 @@ final class ApplyCommandTest {
 
         assertThat(ok(applyAs("ops", file)).out()).startsWith("no changes");
         assertThat(applyAs("ops", "users: {ops: {superuser: false}}").err()).contains("runs as that user");
-        assertThat(ok(applyAs("ops", "{users: {}}", "--prune", "--dry-run")).err())
+        assertThat(partial(applyAs("ops", "{users: {}}", "--prune", "--dry-run"))
+                        .err())
                 .contains("--prune keeps user ops");
     }
 
@@ -330,7 +344,7 @@ final class ApplyCommandTest {
                     assertThat(argosy("client list -o json").out()).contains("many-29");
                 });
 
-                Run run = ok(apply("{topics: {}}", "--prune", "--dry-run"));
+                Run run = partial(apply("{topics: {}}", "--prune", "--dry-run"));
 
                 assertThat(run.out()).doesNotContain("- topic many-");
                 assertThat(run.err()).contains("keeps topic many-30", "argosy topic delete many-30");
@@ -364,7 +378,6 @@ final class ApplyCommandTest {
     @Order(Integer.MAX_VALUE)
     void pruneRemovesOnlyUnlistedAndUnusedResourcesOfListedSectionsAndCanBeUndone() throws IOException {
         ok(apply("topics: [keep, busy, old]\ngroups: [reader, idle]\nusers: [former]\nnamespaces: [gone]"));
-        argosy("produce old -m last");
         argosy("topic create %DLQ%idle");
         String file = "topics: [keep]\ngroups: {}\n...\n";
         try (ArgosyClient client = TestClusters.client(cluster.endpoints());
@@ -380,7 +393,7 @@ final class ApplyCommandTest {
             assertThat(ok(apply(file)).out()).contains("no changes", "unlisted resources left unchanged");
             assertThat(apply(file, "--prune").err()).contains("add --yes");
             assertThat(apply("topics: [keep]\n", "--prune", "--yes").err()).contains("may be truncated");
-            assertThat(ok(apply(file, "--prune", "--dry-run")).out()).contains("- topic old", "- group idle");
+            assertThat(partial(apply(file, "--prune", "--dry-run")).out()).contains("- topic old", "- group idle");
             assertThat(argosy("export").out()).isEqualTo(before);
 
             Run pruned = apply(file, "--prune", "--yes");
