@@ -1,5 +1,11 @@
 package io.argosy.namesrv.rpc;
 
+import io.argosy.wire.testing.LongRun;
+import com.google.protobuf.Duration;
+import io.grpc.CallOptions;
+import io.grpc.stub.ClientCalls;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -58,6 +64,7 @@ class ForwardedRequestsTest {
 
     private final List<String> callers = new CopyOnWriteArrayList<>();
     private final List<AutoCloseable> running = new ArrayList<>();
+    private final AtomicInteger heldPolls = new AtomicInteger();
     private int deadPort;
     private volatile boolean accessOn;
     private volatile boolean brokerHangs;
@@ -126,13 +133,17 @@ class ForwardedRequestsTest {
                 clock,
                 System::nanoTime);
         running.add(plane);
+        client = connect();
+    }
+
+    private MessagingServiceGrpc.MessagingServiceBlockingStub connect() {
         ManagedChannel channel = NettyChannelBuilder.forAddress("127.0.0.1", plane.port())
                 .usePlaintext()
                 .build();
         running.add(() -> channel.shutdownNow().awaitTermination(60, TimeUnit.SECONDS));
         Metadata headers = new Metadata();
         headers.put(CLIENT_ID, "rust@1");
-        client = MessagingServiceGrpc.newBlockingStub(channel)
+        return MessagingServiceGrpc.newBlockingStub(channel)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
     }
 
@@ -151,6 +162,10 @@ class ForwardedRequestsTest {
 
         @Override
         public void receiveMessage(ReceiveMessageRequest request, StreamObserver<ReceiveMessageResponse> answers) {
+            if (request.hasLongPollingTimeout()) {
+                heldPolls.incrementAndGet();
+                return;
+            }
             IntStream.range(0, request.getBatchSize())
                     .forEach(i -> answers.onNext(ReceiveMessageResponse.newBuilder()
                             .setMessage(Message.newBuilder()
@@ -212,6 +227,31 @@ class ForwardedRequestsTest {
 
         assertThat(answer.getStatus().getCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
         assertThat(callers).as("the broker was asked").containsExactly("rust@1");
+    }
+
+    @Test
+    @LongRun
+    void longPollsOfOneConnectionBlockNeitherRouteLookupsNorOtherConnections() {
+        ReceiveMessageRequest poll = ReceiveMessageRequest.newBuilder()
+                .setLongPollingTimeout(Duration.newBuilder().setSeconds(120))
+                .build();
+        List<Future<ReceiveMessageResponse>> polls = new ArrayList<>();
+        // Add polls until the name server rejects one.
+        while (polls.size() == heldPolls.get()) {
+            for (int i = 0; i < 100; i++) {
+                polls.add(ClientCalls.futureUnaryCall(
+                        client.getChannel().newCall(MessagingServiceGrpc.getReceiveMessageMethod(), CallOptions.DEFAULT.withDeadlineAfter(180, TimeUnit.SECONDS)), poll));
+            }
+            await().atMost(60, TimeUnit.SECONDS).until(() -> heldPolls.get() + polls.stream().filter(Future::isDone).count() >= polls.size());
+        }
+        accessOn = true;
+
+        AckMessageRequest ack = AckMessageRequest.getDefaultInstance();
+        assertThat(client.ackMessage(ack).getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(client.queryRoute(QueryRouteRequest.getDefaultInstance()).getStatus().getCode())
+                .as("the broker's response")
+                .isEqualTo(Code.FORBIDDEN);
+        assertThat(connect().ackMessage(ack).getStatus().getCode()).isEqualTo(Code.OK);
     }
 
     @Test
