@@ -35,8 +35,10 @@ import org.jspecify.annotations.Nullable;
  */
 record CallSweep(HostPort address, ManagedChannel channel, Who user, List<Target> targets) {
 
-    static final Predicate<String> READS = Pattern.compile("(?i)/(list|describe|find|explain|get|query|search)").asPredicate();
-    static final Predicate<String> DELETES = Pattern.compile("(?i)/(delete|undelete|forget)").asPredicate();
+    static final Predicate<String> READS = Pattern.compile("(?i)/(list|describe|find|explain|get|query|search)")
+            .asPredicate();
+    static final Predicate<String> DELETES =
+            Pattern.compile("(?i)/(delete|undelete|forget)").asPredicate();
 
     /**
      * The names and IDs that requests refer to.
@@ -51,10 +53,15 @@ record CallSweep(HostPort address, ManagedChannel channel, Who user, List<Target
 
     List<Exchange> run(Predicate<String> calls) throws Exception {
         List<Exchange> exchanges = new ArrayList<>();
-        try (RemotingSocket socket = new RemotingSocket(address.port(), user.name(), RpcAuthorizationMatrixTest.SECRET)) {
+        try (RemotingSocket socket =
+                new RemotingSocket(address.port(), user.name(), RpcAuthorizationMatrixTest.SECRET)) {
             for (RequestCode code : RequestCode.values()) {
                 if (calls.test("remoting/" + code)) {
                     for (Target target : targets) {
+                        if (code == RequestCode.LIST_CONSUMER_IDS || code == RequestCode.QUERY_ASSIGNMENT) {
+                            // A new leader serves these requests only for members of the consumer group.
+                            exchanges.add(call(socket, RequestCode.HEARTBEAT, target));
+                        }
                         exchanges.add(call(socket, code, target));
                     }
                 }
@@ -84,10 +91,14 @@ record CallSweep(HostPort address, ManagedChannel channel, Who user, List<Target
             Message withOptions = fill(empty.toBuilder(), target, name, true);
             requests.add(withOptions);
             requests.add(fill(empty.toBuilder(), target, name, false));
-            if (READS.test(method.getFullMethodName()) && method.getFullMethodName().contains("Admin")) {
+            if (READS.test(method.getFullMethodName())
+                    && method.getFullMethodName().contains("Admin")) {
                 // Each field of a query narrows its result, so also send them one by one.
                 requests.add(empty);
-                withOptions.getAllFields().forEach((field, value) -> requests.add(empty.toBuilder().setField(field, value).build()));
+                withOptions
+                        .getAllFields()
+                        .forEach((field, value) -> requests.add(
+                                empty.toBuilder().setField(field, value).build()));
             }
         }
         return requests;
@@ -96,15 +107,36 @@ record CallSweep(HostPort address, ManagedChannel channel, Who user, List<Target
     private static Message fill(Message.Builder message, Target target, String name, boolean options) {
         for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
             Object value = switch (field.getJavaType()) {
-                case MESSAGE -> switch (field.getName()) {
-                    case "topic", "group", "message_queue", "messages", "system_properties", "entries", "ends", "like",
-                            "settings", "subscription", "subscriptions", "invisible_duration" ->
-                        fill(message.newBuilderForField(field), target, field.getName().equals("group") ? target.group : target.topic, options);
-                    case "long_polling_timeout" -> message.newBuilderForField(field).build();
-                    default -> null;
-                };
-                case BOOLEAN -> field.getName().equals("earliest") || (options && !field.getName().equals("for_good"));
-                case ENUM -> field.getName().matches("client_type|resolution") ? field.getEnumType().findValueByNumber(2) : null;
+                case MESSAGE ->
+                    switch (field.getName()) {
+                        case "topic",
+                                "group",
+                                "message_queue",
+                                "messages",
+                                "system_properties",
+                                "entries",
+                                "ends",
+                                "like",
+                                "settings",
+                                "subscription",
+                                "subscriptions",
+                                "invisible_duration" ->
+                            fill(
+                                    message.newBuilderForField(field),
+                                    target,
+                                    field.getName().equals("group") ? target.group : target.topic,
+                                    options);
+                        case "long_polling_timeout" ->
+                            message.newBuilderForField(field).build();
+                        default -> null;
+                    };
+                case BOOLEAN ->
+                    field.getName().equals("earliest")
+                            || (options && !field.getName().equals("for_good"));
+                case ENUM ->
+                    field.getName().matches("client_type|resolution")
+                            ? field.getEnumType().findValueByNumber(2)
+                            : null;
                 default -> scalar(field, target, name, options);
             };
             if (value != null && field.isRepeated()) {
@@ -139,22 +171,27 @@ record CallSweep(HostPort address, ManagedChannel channel, Who user, List<Target
         boolean ends = method.getType().clientSendsOneMessage();
         CompletableFuture<String> done = new CompletableFuture<>();
         ClientCall<Q, A> call = channel.newCall(method, CallOptions.DEFAULT.withDeadlineAfter(60, TimeUnit.SECONDS));
-        call.start(new ClientCall.Listener<>() {
-            private final StringBuilder text = new StringBuilder();
+        call.start(
+                new ClientCall.Listener<>() {
+                    private final StringBuilder text = new StringBuilder();
 
-            @Override
-            public void onMessage(A response) {
-                text.append(response);
-                if (!ends) {
-                    done.complete(text.toString());
-                }
-            }
+                    @Override
+                    public void onMessage(A response) {
+                        text.append(response);
+                        if (!ends) {
+                            done.complete(text.toString());
+                        }
+                    }
 
-            @Override
-            public void onClose(Status status, Metadata trailers) {
-                done.complete(status.isOk() ? text.toString() : status.getCode() + " " + status.getDescription() + trailers + text);
-            }
-        }, RpcAuthorizationMatrixTest.headers(user));
+                    @Override
+                    public void onClose(Status status, Metadata trailers) {
+                        done.complete(
+                                status.isOk()
+                                        ? text.toString()
+                                        : status.getCode() + " " + status.getDescription() + trailers + text);
+                    }
+                },
+                RpcAuthorizationMatrixTest.headers(user));
         call.request(Integer.MAX_VALUE);
         call.sendMessage(method.parseRequest(request.toByteString().newInput()));
         if (ends) {
@@ -169,30 +206,46 @@ record CallSweep(HostPort address, ManagedChannel channel, Who user, List<Target
         Map<String, String> fields = new TreeMap<>();
         // Abbreviated sends name their fields with letters.
         Stream.of("topic", "b", "statsKey").forEach(name -> fields.put(name, target.topic));
-        Stream.of("group", "groupName", "consumerGroup", "producerGroup", "a").forEach(name -> fields.put(name, target.group));
-        Stream.of("queueId", "e", "queueOffset", "commitOffset", "commitLogOffset", "timestamp", "sysFlag").forEach(name -> fields.put(name, "0"));
+        Stream.of("group", "groupName", "consumerGroup", "producerGroup", "a")
+                .forEach(name -> fields.put(name, target.group));
+        Stream.of("queueId", "e", "queueOffset", "commitOffset", "commitLogOffset", "timestamp", "sysFlag")
+                .forEach(name -> fields.put(name, "0"));
         Stream.of("maxMsgNums", "readQueueNums", "writeQueueNums").forEach(name -> fields.put(name, "1"));
         fields.putAll(Map.of(
                 // The broker would wait for a connected consumer to report its state.
-"clientId", code == RequestCode.GET_CONSUMER_STATE ? "absent" : "consumer",
-                "clientID", "sweep",
-                "key", "key",
-                "bname", "g1",
-                "statsName", "TOPIC_PUT_NUMS",
-                "commitOrRollback", "8",
-                "tranStateTableOffset", Integer.toString(target.topicId),
-                "msgId", target.offsetId));
+                "clientId",
+                code == RequestCode.GET_CONSUMER_STATE ? "absent" : "consumer",
+                "clientID",
+                "sweep",
+                "key",
+                "key",
+                "bname",
+                "g1",
+                "namespace",
+                "ORDER_TOPIC_CONFIG",
+                "statsName",
+                "TOPIC_PUT_NUMS",
+                "commitOrRollback",
+                "8",
+                "tranStateTableOffset",
+                Integer.toString(target.topicId),
+                "msgId",
+                target.offsetId));
         if (code != RequestCode.RESET_OFFSETS) {
             fields.put("offset", Long.toString(Long.parseLong(target.offsetId.substring(16), 16)));
         }
         String body = """
                 {"clientID":"sweep","clientId":"sweep","topic":"%1$s","groupName":"%2$s","consumerGroup":"%2$s",
+                "consumeEnable":true,"strategyName":"AVG","messageModel":"CLUSTERING",
                 "mqSet":[{"brokerName":"g1","topic":"%1$s","queueId":0}],"subscriptionData":{"topic":"%1$s","subString":"*"},
                 "consumerDataSet":[{"groupName":"%2$s","subscriptionDataSet":[{"topic":"%1$s","subString":"*"}]}]}""".formatted(target.topic, target.group);
         RemotingSocket.Received response = code == RequestCode.SEND_BATCH
                 ? socket.call(code.number(), fields, RemotingSocket.batchOf(1))
                 : socket.call(code.number(), fields, body);
-        return new Exchange("remoting/" + code, fields.toString(),
-                "result " + response.code() + " " + response.remark() + response.fields() + response.body().toStringUtf8());
+        return new Exchange(
+                "remoting/" + code,
+                fields.toString(),
+                "result " + response.code() + " " + response.remark() + response.fields()
+                        + response.body().toStringUtf8());
     }
 }

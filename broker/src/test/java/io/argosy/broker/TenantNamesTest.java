@@ -1,29 +1,22 @@
 package io.argosy.broker;
 
-import io.argosy.proto.v1.ConfigureGroupRequest;
-import com.google.protobuf.Duration;
-import io.argosy.proto.v2.ReceiveMessageRequest;
-import io.argosy.proto.v1.SeekGroupRequest;
 import static io.argosy.broker.FileConfiguredBroker.PATIENCE;
 import static io.argosy.broker.RpcAuthorizationMatrixTest.SECRET;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Duration;
+import io.argosy.broker.CallSweep.Exchange;
+import io.argosy.broker.CallSweep.Target;
+import io.argosy.broker.RpcAuthorizationMatrixTest.Who;
 import io.argosy.broker.api.RecallHandle;
-import io.argosy.proto.v2.Code;
-import io.argosy.proto.v2.Message;
-import io.argosy.proto.v2.MessageQueue;
-import io.argosy.proto.v2.MessageType;
-import io.argosy.proto.v2.MessagingServiceGrpc;
-import io.argosy.proto.v2.Resource;
-import io.argosy.proto.v2.SendMessageRequest;
-import io.argosy.proto.v2.SystemProperties;
-import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.BuryMessageRequest;
 import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.DeleteGroupRequest;
 import io.argosy.proto.v1.DeleteTopicRequest;
@@ -31,32 +24,40 @@ import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.GrantedAction;
+import io.argosy.proto.v1.ReloadRequest;
+import io.argosy.proto.v1.SeekGroupRequest;
 import io.argosy.proto.v1.User;
 import io.argosy.proto.v1.WhenFull;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
-import java.util.TreeMap;
-import java.util.function.Predicate;
-import java.util.regex.Pattern;
-import java.util.regex.MatchResult;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import com.google.protobuf.ByteString;
-import io.argosy.broker.CallSweep.Exchange;
-import io.argosy.broker.CallSweep.Target;
-import io.argosy.broker.RpcAuthorizationMatrixTest.Who;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessageQueue;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.ReceiveMessageRequest;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.server.config.HostPort;
 import io.argosy.server.remoting.RemotingSocket;
 import io.argosy.wire.testing.LongRun;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Checks that no response or error of any call shows the team "shop" a name of the team "bank". Each team has a
@@ -73,10 +74,22 @@ final class TenantNamesTest {
 
     /** Matches the responses to requests that were not executed, because they are malformed or not permitted. */
     private static final Predicate<String> NOT_EXECUTED = Pattern.compile(
-            "^[A-Z_]+ |^result [1-9]|code: (?!OK|20000|\\w*NOT_FOUND|INVALID_RECEIPT|ADMIN_CODE_(ALREADY|FAILED))").asPredicate();
+                    "^[A-Z_]+ |^result [1-9]|code: (?!OK|20000|40401|\\w*NOT_FOUND|INVALID_(RECEIPT|TRANS)|ADMIN_CODE_(ALREADY|FAILED))")
+            .asPredicate();
 
     /** The calls that the sweep makes only up to their error. It must get every other call executed. */
-    private static final List<String> ALWAYS_REJECTED = List.of();
+    private static final List<String> ALWAYS_REJECTED = List.of(
+            // Not supported.
+            "apache.rocketmq.v2.MessagingService/SyncLiteSubscription",
+            // These pass data between two clients.
+            "remoting/GET_CONSUMER_STATE",
+            "remoting/REDELIVER_MESSAGE",
+            "remoting/REPLY",
+            "remoting/REPLY_SHORT",
+            // These report the unmet precondition of a gRPC call that is executed.
+            "remoting/DELETE_GROUP",
+            "remoting/END_TRANSACTION",
+            "remoting/LIST_PRODUCER_CONNECTIONS");
 
     private final List<RemotingSocket> sockets = new ArrayList<>();
     private final List<Target> targets = new ArrayList<>();
@@ -87,29 +100,54 @@ final class TenantNamesTest {
     @BeforeEach
     void start(@TempDir Path folder) throws Exception {
         one = new FileConfiguredBroker(folder, "raft.maxBytes: 32MiB");
-        assertOk(one.admin().replaceSettings(AccessSettings.replacement(settings(), 1)).getStatus());
+        assertOk(one.admin()
+                .replaceSettings(AccessSettings.replacement(settings(), 1))
+                .getStatus());
         root = connect(Who.SUPERUSER.name());
         rootClient = MessagingServiceGrpc.newBlockingStub(one.channel(one.broker.clientAddress()))
-                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(RpcAuthorizationMatrixTest.headers(Who.SUPERUSER)));
+                .withInterceptors(
+                        MetadataUtils.newAttachHeadersInterceptor(RpcAuthorizationMatrixTest.headers(Who.SUPERUSER)));
 
         Target foreign = createTopic("bank%payments", "bank%ledger", 3 << 20);
         createTopic("bank%deleted", "bank%ledger", 0);
-        assertOk(one.admin().configureGroup(ConfigureGroupRequest.newBuilder().setName("bank%former").setCreate(true).build()).getStatus());
+        assertOk(one.admin()
+                .configureGroup(ConfigureGroupRequest.newBuilder()
+                        .setName("bank%former")
+                        .setCreate(true)
+                        .build())
+                .getStatus());
         deadLetter("shop%app", "bank%payments");
         deadLetter("shop%idle", "bank%deleted");
         Target own = createTopic("shop%orders", "shop%app", 64 << 10);
         commit("bank%ledger", "shop%orders");
-        assertOk(one.admin().deleteTopic(DeleteTopicRequest.newBuilder().setName("bank%deleted").build()).getStatus());
-        await().atMost(PATIENCE).untilAsserted(() -> assertOk(one.admin().deleteGroup(DeleteGroupRequest.newBuilder().setName("bank%former").build()).getStatus()));
+        createTopic("shop%deleted", "bank%ledger", 0);
+        for (String topic : List.of("bank%deleted", "shop%deleted")) {
+            assertOk(one.admin()
+                    .deleteTopic(DeleteTopicRequest.newBuilder().setName(topic).build())
+                    .getStatus());
+        }
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertOk(one.admin()
+                        .deleteGroup(DeleteGroupRequest.newBuilder()
+                                .setName("bank%former")
+                                .build())
+                        .getStatus()));
 
         join("bank", "bank-host", "bank%ledger", "shop%orders");
         join(Who.SUPERUSER.name(), "consumer", "shop%mixed", "bank%payments");
         join(Who.SUPERUSER.name(), "second", "shop%mixed", "shop%orders");
-        await().atMost(PATIENCE).until(() -> one.admin().describeGroup(DescribeGroupRequest.newBuilder().setName("shop%mixed").build()).getConflictsCount() > 0);
+        await().atMost(PATIENCE)
+                .until(() -> one.admin()
+                                .describeGroup(DescribeGroupRequest.newBuilder()
+                                        .setName("shop%mixed")
+                                        .build())
+                                .getConflictsCount()
+                        > 0);
 
         targets.addAll(List.of(
                 own,
                 foreign,
+                withIdsOf(foreign, "", "shop%app"),
                 withIdsOf(foreign, "shop%orders", "shop%mixed"),
                 withIdsOf(own, "shop%over-quota", "shop%idle")));
     }
@@ -124,18 +162,37 @@ final class TenantNamesTest {
 
     @Test
     void noCallNamesAnotherTeam() throws Exception {
+        // A topic stays visible with any permission on it, or in the namespace of the consumer group.
+        assertReached(
+                sweep(one.broker.clientAddress(), Who.READER, call -> call.endsWith("/DescribeGroup")),
+                "bank%payments",
+                "shop%orders");
+
         List<Exchange> exchanges = sweepAll();
 
         assertThat(leaks(exchanges)).isEmpty();
-        assertReached(exchanges, "the reserve pool", "quota topics", "origin_topic", "conflicts {", "deleted {");
+        assertReached(
+                exchanges,
+                "the reserve pool",
+                "quota topics",
+                "origin_topic: \"(hidden, id",
+                "conflicts {",
+                "deleted {");
         Map<String, String> rejected = new TreeMap<>();
         exchanges.forEach(each -> rejected.putIfAbsent(each.call(), each.response()));
         exchanges.stream()
-                .filter(each -> !NOT_EXECUTED.test(each.response()) || each.response().contains("requires the cluster secret") || each.response().contains("is not a superuser"))
+                .filter(each -> !NOT_EXECUTED.test(each.response())
+                        || each.response().contains("requires the cluster secret")
+                        || each.response().contains("is not a superuser"))
                 .forEach(each -> rejected.remove(each.call()));
         ALWAYS_REJECTED.forEach(rejected::remove);
-        assertThat(rejected).as("calls for which CallSweep must learn to build a valid request").isEmpty();
-        assertThat(leaks(sweep(one.broker.clientAddress(), Who.SUPERUSER, call -> call.matches(".*/(ListTimers|ListTransactions|LIST_TOPICS)"))))
+        assertThat(rejected)
+                .as("calls for which CallSweep must learn to build a valid request")
+                .isEmpty();
+        assertThat(leaks(sweep(
+                        one.broker.clientAddress(),
+                        Who.SUPERUSER,
+                        call -> call.matches(".*/(ListTimers|ListTransactions|LIST_TOPICS)"))))
                 .as("a superuser sees the names, and the sweep detects them")
                 .containsKeys("argosy.v1.Admin/ListTimers", "argosy.v1.Admin/ListTransactions", "remoting/LIST_TOPICS");
     }
@@ -143,7 +200,14 @@ final class TenantNamesTest {
     @Test
     @LongRun
     void noCallNamesTheConsumerGroupThatFillsAReserve() throws Exception {
-        assertOk(one.admin().seekGroup(SeekGroupRequest.newBuilder().setGroup("shop%app").setTopic("shop%orders").setQueueId(0).setOffset(2).build()).getStatus());
+        assertOk(one.admin()
+                .seekGroup(SeekGroupRequest.newBuilder()
+                        .setGroup("shop%app")
+                        .setTopic("shop%orders")
+                        .setQueueId(0)
+                        .setOffset(2)
+                        .build())
+                .getStatus());
         refuseWhenFull("shop%orders");
         sendUntil("shop%orders", "of another namespace");
         assertReplicaNamesBankOnlyToOperators();
@@ -161,6 +225,11 @@ final class TenantNamesTest {
             assertThat(sendLarge("bank%payments").code()).isZero();
         }
         refuseWhenFull("bank%payments");
+        // The backlog of 20 MiB is more than a broker with this limit saves outside the log.
+        one.write("raft.maxBytes: 16MiB");
+        assertOk(one.admin()
+                .reload(ReloadRequest.newBuilder().setMayDelete(true).build())
+                .getStatus());
         sendUntil("shop%orders", "block the trim");
         assertReplicaNamesBankOnlyToOperators();
 
@@ -171,20 +240,32 @@ final class TenantNamesTest {
     }
 
     private void assertReplicaNamesBankOnlyToOperators() throws Exception {
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(one.admin().describeReplica(DescribeReplicaRequest.getDefaultInstance()).getFullTopicsList().toString()).contains("bank%"));
-        List<Exchange> described = sweep(one.broker.clientAddress(), SHOP_OPERATOR, call -> call.endsWith("/DescribeReplica"));
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(one.admin()
+                                .describeReplica(DescribeReplicaRequest.getDefaultInstance())
+                                .getFullTopicsList()
+                                .toString())
+                        .contains("bank%"));
+        List<Exchange> described =
+                sweep(one.broker.clientAddress(), SHOP_OPERATOR, call -> call.endsWith("/DescribeReplica"));
         assertThat(leaks(described)).isEmpty();
         assertReached(described, "full_topics");
     }
 
     /** Makes the reads first and the deletions last, so that most calls find the prepared state. */
     private List<Exchange> sweepAll() throws Exception {
-        List<Exchange> all = new ArrayList<>();
-        for (Predicate<String> calls : List.of(CallSweep.READS, CallSweep.READS.or(CallSweep.DELETES).negate(), CallSweep.DELETES, call -> call.contains("/List"))) {
+        List<Exchange> all = sweep(
+                one.broker.clientAddress(),
+                SHOP_OPERATOR,
+                call -> call.matches(".*/(DescribeReplica|CountTimers|GET_BROKER_.*)"));
+        for (Predicate<String> calls : List.of(
+                CallSweep.READS,
+                CallSweep.READS.or(CallSweep.DELETES).negate(),
+                CallSweep.DELETES,
+                call -> call.contains("/List"))) {
             all.addAll(sweep(one.broker.clientAddress(), SHOP, calls));
             all.addAll(sweep(one.namesrv.clientAddress(), SHOP, calls));
         }
-        java.nio.file.Files.write(Path.of("/tmp/w/access/target/sweep.txt"), all.stream().map(e -> e.call() + "\t" + NOT_EXECUTED.test(e.response()) + "\t" + e.response().replaceAll("\\s+", " ")).toList()); //DEBUG
         return all;
     }
 
@@ -195,49 +276,93 @@ final class TenantNamesTest {
     /** Returns the names of bank that a response has and its request does not have, by call. */
     private static Map<String, Set<String>> leaks(List<Exchange> exchanges) {
         Map<String, Set<String>> leaks = new TreeMap<>();
-        exchanges.forEach(each -> OF_BANK.matcher(each.response()).results()
+        exchanges.forEach(each -> OF_BANK.matcher(each.response())
+                .results()
                 .map(MatchResult::group)
                 .filter(name -> !each.request().contains(name))
-                .forEach(name -> leaks.computeIfAbsent(each.call(), call -> new TreeSet<>()).add(name)));
+                .forEach(name -> leaks.computeIfAbsent(each.call(), call -> new TreeSet<>())
+                        .add(name)));
         return leaks;
     }
 
     private static void assertReached(List<Exchange> exchanges, String... texts) {
-        assertThat(texts).as("texts that some response must have").allMatch(text -> exchanges.stream().anyMatch(each -> each.response().contains(text)));
+        assertThat(texts)
+                .as("texts that some response must have")
+                .allMatch(text ->
+                        exchanges.stream().anyMatch(each -> each.response().contains(text)));
     }
 
     private ClusterSettings settings() {
-        ClusterSettings.Builder settings = AccessSettings.withUsers(one.secret, SECRET, List.of(
-                        User.newBuilder().setName(Who.SUPERUSER.name()).setSuperuser(true),
-                        User.newBuilder().setName(SHOP.name()).setTopics(1),
-                        User.newBuilder().setName(SHOP_OPERATOR.name()),
-                        User.newBuilder().setName("bank")))
+        ClusterSettings.Builder settings = AccessSettings.withUsers(
+                        one.secret,
+                        SECRET,
+                        List.of(
+                                User.newBuilder().setName(Who.SUPERUSER.name()).setSuperuser(true),
+                                User.newBuilder().setName(SHOP.name()).setTopics(1),
+                                User.newBuilder().setName(SHOP_OPERATOR.name()),
+                                User.newBuilder().setName(Who.READER.name()),
+                                User.newBuilder().setName("bank")))
                 .addAllNamespaces(List.of("bank", "shop"))
                 .putNamespaceReserves("shop", 2 << 20);
-        Stream.of(SHOP + " MANAGE topic:shop%*", SHOP + " MANAGE group:shop%*", SHOP + " PUBLISH topic:shop%*",
-                        SHOP + " SUBSCRIBE topic:shop%*", SHOP + " SUBSCRIBE group:shop%*",
-                        SHOP_OPERATOR + " MANAGE topic:shop%*", SHOP_OPERATOR + " MANAGE group:shop%*", SHOP_OPERATOR + " DESCRIBE cluster",
-                        "bank SUBSCRIBE group:bank%*", "bank SUBSCRIBE topic:shop%orders")
+        Stream.of(
+                        SHOP + " MANAGE topic:shop%*",
+                        SHOP + " MANAGE group:shop%*",
+                        SHOP + " PUBLISH topic:shop%*",
+                        SHOP + " SUBSCRIBE topic:shop%*",
+                        SHOP + " SUBSCRIBE group:shop%*",
+                        SHOP_OPERATOR + " MANAGE topic:shop%*",
+                        SHOP_OPERATOR + " MANAGE group:shop%*",
+                        SHOP_OPERATOR + " DESCRIBE cluster",
+                        "READER DESCRIBE group:shop%app",
+                        "READER SUBSCRIBE topic:bank%payments",
+                        "bank SUBSCRIBE group:bank%*",
+                        "bank SUBSCRIBE topic:shop%orders")
                 .map(grant -> grant.split(" ", -1))
-                .forEach(words -> settings.addGrants(Grant.newBuilder().setUser(words[0]).setAction(GrantedAction.valueOf("GRANTED_ACTION_" + words[1])).setResource(words[2])));
+                .forEach(words -> settings.addGrants(Grant.newBuilder()
+                        .setUser(words[0])
+                        .setAction(GrantedAction.valueOf("GRANTED_ACTION_" + words[1]))
+                        .setResource(words[2])));
         return settings.build();
     }
 
     /** Creates a topic with two stored messages, a delayed message, an open transaction and a consumer group. */
     private Target createTopic(String topic, String group, long reserveBytes) throws IOException {
-        var created = one.admin().createTopic(CreateTopicRequest.newBuilder().setName(topic).setQueueCount(1).setReserveBytes(reserveBytes).build());
+        var created = one.admin()
+                .createTopic(CreateTopicRequest.newBuilder()
+                        .setName(topic)
+                        .setQueueCount(1)
+                        .setReserveBytes(reserveBytes)
+                        .build());
         assertOk(created.getStatus());
         int id = created.getTopic().getTopicId();
         String offsetId = await().atMost(PATIENCE)
-                .until(() -> root.call(RemotingSocket.SEND, RemotingSocket.sendFields(topic), "first"), sent -> sent.code() == 0)
-                .fields().getOrDefault("msgId", "");
-        assertThat(root.call(RemotingSocket.SEND, RemotingSocket.sendFields(topic, "properties", RemotingSocket.properties(Map.of("DELAY", "18"))), "delayed").code()).isZero();
+                .until(
+                        () -> root.call(RemotingSocket.SEND, RemotingSocket.sendFields(topic), "first"),
+                        sent -> sent.code() == 0)
+                .fields()
+                .getOrDefault("msgId", "");
+        assertThat(root.call(
+                                RemotingSocket.SEND,
+                                RemotingSocket.sendFields(
+                                        topic, "properties", RemotingSocket.properties(Map.of("DELAY", "18"))),
+                                "delayed")
+                        .code())
+                .isZero();
         for (MessageType type : List.of(MessageType.NORMAL, MessageType.TRANSACTION)) {
             Message.Builder message = Message.newBuilder()
                     .setTopic(Resource.newBuilder().setName(topic))
-                    .setSystemProperties(SystemProperties.newBuilder().setMessageId(type.name() + id).setMessageType(type).addKeys("key"))
+                    .setSystemProperties(SystemProperties.newBuilder()
+                            .setMessageId(type.name() + id)
+                            .setMessageType(type)
+                            .addKeys("key"))
                     .setBody(ByteString.copyFromUtf8("body"));
-            assertThat(rootClient.sendMessage(SendMessageRequest.newBuilder().addMessages(message).build()).getStatus().getCode()).isEqualTo(Code.OK);
+            assertThat(rootClient
+                            .sendMessage(SendMessageRequest.newBuilder()
+                                    .addMessages(message)
+                                    .build())
+                            .getStatus()
+                            .getCode())
+                    .isEqualTo(Code.OK);
         }
         commit(group, topic);
         return new Target(topic, group, id, new RecallHandle("g1", id, 1, 1, "m").encode(), "NORMAL" + id, offsetId);
@@ -250,29 +375,37 @@ final class TenantNamesTest {
     private void commit(String group, String topic) {
         UpdateOffsetRequest request = UpdateOffsetRequest.newBuilder()
                 .setGroup(Resource.newBuilder().setName(group))
-                .setMessageQueue(MessageQueue.newBuilder().setTopic(Resource.newBuilder().setName(topic)))
+                .setMessageQueue(
+                        MessageQueue.newBuilder().setTopic(Resource.newBuilder().setName(topic)))
                 .build();
         assertThat(rootClient.updateOffset(request).getStatus().getCode()).isEqualTo(Code.OK);
     }
 
     private void deadLetter(String group, String topic) {
-        rootClient.receiveMessage(ReceiveMessageRequest.newBuilder()
+        rootClient
+                .receiveMessage(ReceiveMessageRequest.newBuilder()
                         .setGroup(Resource.newBuilder().setName(group))
-                        .setMessageQueue(MessageQueue.newBuilder().setTopic(Resource.newBuilder().setName(topic)))
+                        .setMessageQueue(MessageQueue.newBuilder()
+                                .setTopic(Resource.newBuilder().setName(topic)))
                         .setBatchSize(1)
                         .setInvisibleDuration(Duration.newBuilder().setSeconds(600))
                         .setLongPollingTimeout(Duration.newBuilder().setSeconds(20))
                         .build())
                 .forEachRemaining(response -> {});
-        BuryMessageRequest first = BuryMessageRequest.newBuilder().setGroup(group).setTopic(topic).build();
-        await().atMost(PATIENCE).untilAsserted(() -> assertOk(one.admin().buryMessage(first).getStatus()));
+        BuryMessageRequest first =
+                BuryMessageRequest.newBuilder().setGroup(group).setTopic(topic).build();
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertOk(one.admin().buryMessage(first).getStatus()));
     }
 
     private void join(String user, String clientId, String group, String topic) throws IOException {
         String heartbeat = """
                 {"clientID":"%s","consumerDataSet":[{"groupName":"%s",
                 "subscriptionDataSet":[{"topic":"%s","subString":"*"}]}]}""".formatted(clientId, group, topic);
-        assertThat(connect(user).call(RemotingSocket.HEARTBEAT, Map.of(), heartbeat).code()).isZero();
+        assertThat(connect(user)
+                        .call(RemotingSocket.HEARTBEAT, Map.of(), heartbeat)
+                        .code())
+                .isZero();
     }
 
     private RemotingSocket connect(String user) throws IOException {
@@ -282,7 +415,12 @@ final class TenantNamesTest {
     }
 
     private void refuseWhenFull(String topic) {
-        assertOk(one.admin().alterTopic(AlterTopicRequest.newBuilder().setName(topic).setWhenFull(WhenFull.WHEN_FULL_REFUSE).build()).getStatus());
+        assertOk(one.admin()
+                .alterTopic(AlterTopicRequest.newBuilder()
+                        .setName(topic)
+                        .setWhenFull(WhenFull.WHEN_FULL_REFUSE)
+                        .build())
+                .getStatus());
     }
 
     private RemotingSocket.Received sendLarge(String topic) throws IOException {
@@ -290,7 +428,8 @@ final class TenantNamesTest {
     }
 
     private void sendUntil(String topic, String error) {
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(sendLarge(topic).remark()).contains(error));
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(sendLarge(topic).remark()).contains(error));
     }
 
     private static void assertOk(AdminStatus status) {

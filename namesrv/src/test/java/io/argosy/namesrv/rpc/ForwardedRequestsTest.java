@@ -1,14 +1,9 @@
 package io.argosy.namesrv.rpc;
 
-import io.argosy.wire.testing.LongRun;
-import com.google.protobuf.Duration;
-import io.grpc.CallOptions;
-import io.grpc.stub.ClientCalls;
-import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicInteger;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.Duration;
 import io.argosy.proto.v2.AckMessageRequest;
 import io.argosy.proto.v2.AckMessageResponse;
 import io.argosy.proto.v2.Code;
@@ -27,10 +22,12 @@ import io.argosy.server.listener.ClientPortTls;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.protocol.ClientHeaders;
 import io.argosy.wire.route.RouteSource;
+import io.argosy.wire.testing.LongRun;
 import io.argosy.wire.tls.PeerTls;
 import io.argosy.wire.tls.SelfSignedCertificate;
 import io.argosy.wire.tls.ServerTlsConfig;
 import io.argosy.wire.tls.TlsUse;
+import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Server;
@@ -38,6 +35,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import java.net.InetAddress;
@@ -50,7 +48,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -240,15 +240,24 @@ class ForwardedRequestsTest {
         while (polls.size() == heldPolls.get()) {
             for (int i = 0; i < 100; i++) {
                 polls.add(ClientCalls.futureUnaryCall(
-                        client.getChannel().newCall(MessagingServiceGrpc.getReceiveMessageMethod(), CallOptions.DEFAULT.withDeadlineAfter(180, TimeUnit.SECONDS)), poll));
+                        client.getChannel()
+                                .newCall(
+                                        MessagingServiceGrpc.getReceiveMessageMethod(),
+                                        CallOptions.DEFAULT.withDeadlineAfter(180, TimeUnit.SECONDS)),
+                        poll));
             }
-            await().atMost(60, TimeUnit.SECONDS).until(() -> heldPolls.get() + polls.stream().filter(Future::isDone).count() >= polls.size());
+            await().atMost(60, TimeUnit.SECONDS)
+                    .until(() -> heldPolls.get()
+                                    + polls.stream().filter(Future::isDone).count()
+                            >= polls.size());
         }
         accessOn = true;
 
         AckMessageRequest ack = AckMessageRequest.getDefaultInstance();
         assertThat(client.ackMessage(ack).getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
-        assertThat(client.queryRoute(QueryRouteRequest.getDefaultInstance()).getStatus().getCode())
+        assertThat(client.queryRoute(QueryRouteRequest.getDefaultInstance())
+                        .getStatus()
+                        .getCode())
                 .as("the broker's response")
                 .isEqualTo(Code.FORBIDDEN);
         assertThat(connect().ackMessage(ack).getStatus().getCode()).isEqualTo(Code.OK);

@@ -79,7 +79,20 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer access)
      * or to end its transactions. Checks nothing if the topic was permanently deleted.
      */
     public void requirePublish(Caller caller, int topicId) {
-        topics.stored(topicId).ifPresent(topic -> access.require(caller, Action.PUBLISH, Resource.TOPIC, topic.name()));
+        topics.stored(topicId).map(TopicView::name).ifPresent(name -> {
+            try {
+                access.require(caller, Action.PUBLISH, Resource.TOPIC, name);
+            } catch (BrokerError error) {
+                // The caller has sent only the ID, so the error must not reveal the name.
+                throw error.code() == ErrorCode.FORBIDDEN
+                                && !access.allows(caller, Action.PUBLISH, Resource.TOPIC, name)
+                        ? new BrokerError(
+                                ErrorCode.FORBIDDEN,
+                                "this client lacks the permission to publish to the topic of this message; an operator"
+                                        + " finds the topic with 'argosy acl missing'")
+                        : error;
+            }
+        });
     }
 
     /**

@@ -86,6 +86,7 @@ public final class AdminListener implements AutoCloseable {
         forUsers = ServerInterceptors.intercept(
                 service,
                 new AuditInterceptor(changes, calls, words, userThreads, nanoClock),
+                new NameRedactor(dependencies.topics()),
                 new AdminPermissionInterceptor(calls),
                 new AdminAuthInterceptors.UserAuthInterceptor(rights));
         server = builder.build().start();

@@ -51,7 +51,7 @@ record ListClientsHandler(ClientRegistry clients) {
     }
 
     private static ClientInfo info(ClientDescription client, AdminCaller operator) {
-        // A caller who may describe a consumer group may also see which topics it reads.
+        // A caller who may describe a consumer group may also see which topics it reads, subject to NameRedactor.
         boolean whole = !client.group().isEmpty() || seesAll(operator);
         ClientInfo.Builder info = ClientInfo.newBuilder()
                 .setClientId(client.clientId())

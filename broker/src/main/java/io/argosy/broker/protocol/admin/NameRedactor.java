@@ -1,8 +1,8 @@
 package io.argosy.broker.protocol.admin;
 
-import io.argosy.broker.state.topic.TopicCatalog;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.proto.v1.DescribeGroupResponse;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.ListClientsResponse;
@@ -11,6 +11,7 @@ import io.argosy.proto.v1.ListGroupsResponse;
 import io.argosy.proto.v1.RedriveResponse;
 import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.AccessPermission.Resource;
+import io.argosy.wire.name.Namespaces;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -37,7 +38,8 @@ record NameRedactor(TopicCatalog topics) implements ServerInterceptor {
     }
 
     @Override
-    public <Q, A> ServerCall.Listener<Q> interceptCall(ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         AdminCaller caller = AdminCaller.current();
         if (caller.isSuperuser()) {
             return next.startCall(call, headers);
@@ -85,7 +87,9 @@ record NameRedactor(TopicCatalog topics) implements ServerInterceptor {
     private String ofGroup(AdminCaller caller, String field, String text, String group) {
         return switch (field) {
             case "topic", "topics", "origin_topic", "detail", "other_detail", "message" ->
-                NAME.matcher(text).replaceAll(name -> isForeign(caller, name.group(), group) ? placeholder(name.group()) : name.group());
+                NAME.matcher(text)
+                        .replaceAll(name ->
+                                isForeign(caller, name.group(), group) ? placeholder(name.group()) : name.group());
             default -> text;
         };
     }
@@ -100,7 +104,9 @@ record NameRedactor(TopicCatalog topics) implements ServerInterceptor {
 
     /** The ID keeps different topics apart. */
     private String placeholder(String topic) {
-        return topics.topic(topic).map(found -> "(hidden, id " + found.topicId() + ")").orElse(HIDDEN);
+        return topics.topic(topic)
+                .map(found -> "(hidden, id " + found.topicId() + ")")
+                .orElse(HIDDEN);
     }
 
     /** Applies the rule to every text in the message and its nested messages. */

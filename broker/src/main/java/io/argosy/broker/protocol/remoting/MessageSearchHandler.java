@@ -87,9 +87,6 @@ record MessageSearchHandler(
     void byOffsetId(RemotingRequest request) {
         String named = request.textOr("topic", "");
         ids.locate(request, request.number("offset"), named)
-                // If the client has not named the topic and may not read it, respond with "not found". A permission
-                // error would reveal the topic's name.
-                .filter(at -> at.topic().equals(named) || keys.mayRead(request.user, request.full(at.topic())))
                 .ifPresentOrElse(
                         at -> at(request, at.topic(), at.place(), found -> answer(request, at.topic(), found)),
                         () -> answer(request, named, List.of()));

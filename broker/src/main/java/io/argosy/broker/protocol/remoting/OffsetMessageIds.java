@@ -15,6 +15,7 @@ import io.argosy.wire.name.Namespaces;
 import java.net.InetSocketAddress;
 import java.util.HexFormat;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
@@ -31,8 +32,10 @@ import java.util.regex.Pattern;
  *
  * The third layout is for numbers that do not fit the first, and is that of earlier versions. It sets bit 62 only for a
  * retry topic, where clients know only queue 0, so the layouts do not overlap. Any thread.
+ *
+ * @param mayRead tests whether a user may read the topic with a given full name
  */
-record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost) {
+record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost, BiPredicate<String, String> mayRead) {
 
     private static final Pattern TEXT = Pattern.compile("\\p{XDigit}{32}|\\p{XDigit}{56}");
     private static final int POSITION_DIGITS = 16;
@@ -199,6 +202,8 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
         long offset = position & ((1L << OFFSET_BITS) - 1);
         return topics.topicOf((int) topicNumber)
                 .filter(full -> request.full(full).equals(full)) // Ignore a topic outside the client's namespace.
+                // A permission error would reveal the name of a topic that the client has not named.
+                .filter(full -> full.equals(request.full(named)) || mayRead.test(request.user, full))
                 .map(full -> new Location(
                         Namespaces.strip(namespace, full),
                         new MessageQueuePosition(RemotingMessageCodec.isRetry(full), queueId, offset)));

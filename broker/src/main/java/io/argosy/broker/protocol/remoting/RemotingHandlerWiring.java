@@ -77,7 +77,8 @@ public final class RemotingHandlerWiring {
                 routes.ownGroups().stream().anyMatch(group -> group.leader().equals(Optional.of(dependencies.self)));
         OffsetMessageIds ids = new OffsetMessageIds(
                 dependencies.topicNumbers,
-                new StoreHostResolver(new CachingRouteSource(routes, clock), dependencies.resolver, clock));
+                new StoreHostResolver(new CachingRouteSource(routes, clock), dependencies.resolver, clock),
+                keys::mayRead);
         clients = new RemotingClientRegistry(dependencies.openTransactions, keys, ids);
         namespaces = server.namespaces();
         DedupSenderIdAllocator senders =

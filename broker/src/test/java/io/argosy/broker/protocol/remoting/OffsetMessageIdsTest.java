@@ -161,7 +161,7 @@ class OffsetMessageIdsTest {
 
     @Test
     void positionsHaveTheEarlierLayoutUntilAllReplicasCanReadTheNewOnes() {
-        OffsetMessageIds ids = new OffsetMessageIds(TestRemotingServer.NO_TOPICS, storeHost);
+        OffsetMessageIds ids = new OffsetMessageIds(TestRemotingServer.NO_TOPICS, storeHost, (user, topic) -> true);
         MessageQueuePosition place = new MessageQueuePosition(false, 3, 5);
 
         assertThat(MessageQueuePosition.decode(ids.issuedPosition(7, place))).isEqualTo(place);
