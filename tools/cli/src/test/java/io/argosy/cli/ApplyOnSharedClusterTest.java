@@ -18,13 +18,13 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
 
     private static final String PRUNE = "--prune --yes";
 
-    /** Creates a namespace, and a user of the same name that manages it and may read the topic {@code shared}. */
+    /** Creates a namespace, and a user of the same name that manages it and may see the topic {@code shared}. */
     private void team(String name, String quotas) throws IOException {
         apply(0, OPERATOR, """
                 namespaces: {TEAM: {reserve: 1MiB}}
                 topics: [shared]
                 users:
-                  TEAM: {permissions: [manage topic:TEAM%*, manage group:TEAM%*, subscribe topic:shared],
+                  TEAM: {permissions: [manage topic:TEAM%*, manage group:TEAM%*, describe topic:shared],
                          secret-from: user.secret, QUOTAS}
                 """.replace("TEAM", name).replace("QUOTAS", quotas), "");
     }

@@ -36,7 +36,7 @@ final class ApplyPropertyTest extends ApplyCluster {
                 {topics: {}, groups: {}, namespaces: {TEAM: {reserve: 3MiB}},
                  users: {root: {topics: none, groups: none},
                          TEAM: {secret-from: user.secret, topics: 2, groups: 1, permissions:
-                                [manage topic:TEAM%*, manage group:TEAM%*, subscribe topic:bank%a]}}}
+                                [manage topic:TEAM%*, manage group:TEAM%*, describe topic:bank%a]}}}
                 """.replace("TEAM", tenant), "--prune --yes");
         ApplyModel model = new ApplyModel(export(), tenant);
         Random random = new Random(seed);
