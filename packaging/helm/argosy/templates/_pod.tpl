@@ -1,7 +1,7 @@
 {{/* The labels and annotations of a pod. Takes a workload. */}}
-{{- define "io.argosy.podMetadata" -}}
+{{- define "argosy.podMetadata" -}}
 labels:
-  {{- merge (include "io.argosy.selector" . | fromYaml) (.podLabels | default dict) | toYaml | nindent 2 }}
+  {{- merge (include "argosy.selector" . | fromYaml) (.podLabels | default dict) | toYaml | nindent 2 }}
 {{- $annotations := .podAnnotations | default dict | deepCopy }}
 {{- with .config }}
 {{- /* Unlike a ConfigMap, an annotation changes only when the pod is replaced. See ADR 49. */}}
@@ -14,12 +14,12 @@ annotations:
 {{- end }}
 
 {{/* The fields that the specs of all pods have, except for the containers. Takes a workload. */}}
-{{- define "io.argosy.podSpec" -}}
+{{- define "argosy.podSpec" -}}
 {{- $values := .root.Values -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
 securityContext:
-  {{- include "io.argosy.withoutEmpty" $values.podSecurityContext | nindent 2 }}
+  {{- include "argosy.withoutEmpty" $values.podSecurityContext | nindent 2 }}
 {{- $pullSecrets := $values.image.pullSecrets | default list }}
 {{- range ($values.global).imagePullSecrets }}
 {{- $pullSecrets = append $pullSecrets (and (kindIs "map" .) .name | default .) }}
@@ -45,7 +45,7 @@ volumes:
       items:
         - key: {{ quote $values.clusterSecret.key }}
           path: cluster.secret
-  {{- with include "io.argosy.tlsSecret" .root }}
+  {{- with include "argosy.tlsSecret" .root }}
   - name: tls
     secret:
       secretName: {{ quote . }}
@@ -71,10 +71,10 @@ volumes:
 {{- end }}
 
 {{/* The fields that all containers have. Takes a workload. */}}
-{{- define "io.argosy.container" -}}
+{{- define "argosy.container" -}}
 {{- $values := .root.Values -}}
 name: {{ .component }}
-image: {{ include "io.argosy.image" .root | quote }}
+image: {{ include "argosy.serverImage" .root | quote }}
 imagePullPolicy: {{ $values.image.pullPolicy }}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext:
@@ -83,7 +83,7 @@ securityContext:
   capabilities:
     drop: [ALL]
 resources:
-  {{- include "io.argosy.withoutEmpty" .resources | nindent 2 }}
+  {{- include "argosy.withoutEmpty" .resources | nindent 2 }}
 {{- with .ports }}
 ports:
   {{- range $name, $port := . }}
@@ -96,7 +96,7 @@ env:
   {{- range .env }}
   {{- $replaced = append $replaced .name }}
   {{- end }}
-  {{- range include "io.argosy.env" . | fromYamlArray }}
+  {{- range include "argosy.connectionEnv" . | fromYamlArray }}
   {{- if not (has .name $replaced) }}
   {{- list . | toYaml | nindent 2 }}
   {{- end }}
@@ -108,7 +108,7 @@ volumeMounts:
   {{- /* No mount has a subPath, because Kubernetes would not update it when the Secret changes. */}}
   - {name: tmp, mountPath: /tmp}
   - {name: secret, mountPath: /etc/argosy/secret, readOnly: true}
-  {{- if include "io.argosy.tlsSecret" .root }}
+  {{- if include "argosy.tlsSecret" .root }}
   - {name: tls, mountPath: /etc/argosy/tls, readOnly: true}
   {{- end }}
   {{- if .config }}
@@ -123,12 +123,12 @@ volumeMounts:
 {{- end }}
 
 {{/* The chart's variables, with which "kubectl exec POD -- argosy ..." needs no connection options. Takes a workload. */}}
-{{- define "io.argosy.env" -}}
+{{- define "argosy.connectionEnv" -}}
 - name: ARGOSY_ENDPOINTS
-  value: {{ include "io.argosy.namesrvAddresses" (dict "root" .root "port" 8081) }}
+  value: {{ include "argosy.namesrvAddresses" (dict "root" .root "port" 8081) }}
 - name: ARGOSY_SECRET_FILE
   value: /etc/argosy/secret/cluster.secret
-{{- if include "io.argosy.tlsSecret" .root }}
+{{- if include "argosy.tlsSecret" .root }}
 - name: ARGOSY_TLS_CA
   value: /etc/argosy/tls/ca.crt
 {{- end }}
@@ -147,11 +147,11 @@ volumeMounts:
 {{- end }}
 
 {{/* A dictionary as YAML, without nulls, empty strings and empty dictionaries at any depth. */}}
-{{- define "io.argosy.withoutEmpty" -}}
+{{- define "argosy.withoutEmpty" -}}
 {{- $kept := dict }}
 {{- range $key, $value := . }}
   {{- if kindIs "map" $value }}
-    {{- $value = include "io.argosy.withoutEmpty" $value | fromYaml }}
+    {{- $value = include "argosy.withoutEmpty" $value | fromYaml }}
   {{- end }}
   {{- if not (has (toJson $value) (list "null" `""` "{}")) }}
     {{- $_ := set $kept $key $value }}

@@ -1,7 +1,7 @@
 {{/* The StatefulSet, the disruption budget and the per-pod Services of name servers or a broker group. Takes a workload. */}}
-{{- define "io.argosy.servers" -}}
+{{- define "argosy.servers" -}}
 {{- $root := .root }}
-{{- $selector := include "io.argosy.selector" . }}
+{{- $selector := include "argosy.selector" . }}
 {{- $configFile := printf "/etc/argosy/config/%s.yaml" .component }}
 {{- /* Kubernetes appends 11 characters to this name in a pod label, which has at most 63. */}}
 {{- if not (regexMatch "^[a-z][-a-z0-9]{0,51}$" .name) }}
@@ -11,10 +11,10 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  {{- include "io.argosy.metadata" (pick . "root" "name") | nindent 2 }}
+  {{- include "argosy.metadata" (pick . "root" "name") | nindent 2 }}
 spec:
   replicas: {{ if .stopped }}0{{ else }}{{ .replicas }}{{ end }}
-  serviceName: {{ include "io.argosy.name" $root }}-headless
+  serviceName: {{ include "argosy.resourcePrefix" $root }}-headless
   # A replica is ready only when its broker group has a quorum, so an ordered start would never finish.
   podManagementPolicy: Parallel
   minReadySeconds: 10
@@ -23,9 +23,9 @@ spec:
       {{- $selector | nindent 6 }}
   template:
     metadata:
-      {{- include "io.argosy.podMetadata" . | nindent 6 }}
+      {{- include "argosy.podMetadata" . | nindent 6 }}
     spec:
-      {{- include "io.argosy.podSpec" . | nindent 6 }}
+      {{- include "argosy.podSpec" . | nindent 6 }}
       {{- /* The drain waits up to 60 s for the other replicas, and up to 70 s for remoting producers. */}}
       terminationGracePeriodSeconds: {{ if .group }}180{{ else }}30{{ end }}
       {{- if $root.Values.spread.nodes }}
@@ -47,7 +47,7 @@ spec:
               {{- $selector | nindent 14 }}
       {{- end }}
       containers:
-        - {{ include "io.argosy.container" . | indent 10 | trim }}
+        - {{ include "argosy.container" . | indent 10 | trim }}
           command: [argosy, {{ .component }}, --config, {{ $configFile }}]
           # /livez responds before log recovery starts, so the startup probe covers only the start of the JVM.
           startupProbe:
@@ -91,7 +91,7 @@ spec:
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  {{- include "io.argosy.metadata" (pick . "root" "name") | nindent 2 }}
+  {{- include "argosy.metadata" (pick . "root" "name") | nindent 2 }}
 spec:
   maxUnavailable: 1
   {{- if get .config "restore.from" }}
@@ -108,7 +108,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "io.argosy.metadata" (dict "root" $root "name" $pod) | nindent 2 }}
+  {{- include "argosy.metadata" (dict "root" $root "name" $pod) | nindent 2 }}
 spec:
   # Servers must reach each other to become ready, and clients must reach a terminating pod while it drains.
   publishNotReadyAddresses: true

@@ -12,13 +12,13 @@ A broker group with an external address also has "external": the host and port o
 */}}
 
 {{/* The workloads of all broker groups, as a JSON array. */}}
-{{- define "io.argosy.brokerGroups" -}}
+{{- define "argosy.brokerGroups" -}}
 {{- $workloads := list }}
 {{- $groupsByAddress := dict }}
 {{- range $group, $values := .Values.groups }}
 {{- if and (kindIs "map" $values) (dig "enabled" true $values) }}
   {{- $path := printf "groups.%s" $group }}
-  {{- $name := printf "%s-%s" (include "io.argosy.name" $) $group }}
+  {{- $name := printf "%s-%s" (include "argosy.resourcePrefix" $) $group }}
   {{- $w := mergeOverwrite (deepCopy $.Values.broker) (deepCopy $values) }}
   {{- if has $group (list "namesrv" "console" "headless") }}
     {{- fail (printf "%s: the chart uses this name for its own resources; choose another name" $path) }}
@@ -62,9 +62,9 @@ A broker group with an external address also has "external": the host and port o
         "self" "" "replica" "" "replicas" ""
         "bootstrap.at" ($w.bootstrapAt | default "")
         "dataFolder" "/var/lib/argosy/data"
-        "namesrv" (include "io.argosy.namesrvAddresses" (dict "root" $ "port" 8082))
+        "namesrv" (include "argosy.namesrvAddresses" (dict "root" $ "port" 8082))
         "advertisedClientAddress" (empty $external | ternary $advertised $w.address) }}
-  {{- $config := include "io.argosy.config" (dict "root" $ "ports" $ports "managed" $managed "layers" (list $.Values.broker.config $values.config)) | fromJson }}
+  {{- $config := include "argosy.config" (dict "root" $ "ports" $ports "managed" $managed "layers" (list $.Values.broker.config $values.config)) | fromJson }}
   {{- $_ := set $w "config" $config }}
   {{- $workloads = append $workloads (merge (dict "name" $name "component" "broker" "group" $group "ports" $ports "external" $external) $w) }}
 {{- end }}
@@ -76,10 +76,10 @@ A broker group with an external address also has "external": the host and port o
 {{- end }}
 
 {{/* The workload of the name servers, as JSON. */}}
-{{- define "io.argosy.namesrv" -}}
+{{- define "argosy.namesrv" -}}
 {{- $ports := dict "client" 8081 "registration" 8082 "ops" 8083 }}
-{{- $config := include "io.argosy.config" (dict "root" . "ports" $ports "managed" dict "layers" (list .Values.namesrv.config)) | fromJson }}
-{{- $name := printf "%s-namesrv" (include "io.argosy.name" .) }}
+{{- $config := include "argosy.config" (dict "root" . "ports" $ports "managed" dict "layers" (list .Values.namesrv.config)) | fromJson }}
+{{- $name := printf "%s-namesrv" (include "argosy.resourcePrefix" .) }}
 {{- merge (dict "name" $name "component" "namesrv" "ports" $ports "config" $config) (omit .Values.namesrv "config") | toJson }}
 {{- end }}
 
@@ -90,17 +90,17 @@ The configuration of a server, as JSON with dotted keys. Takes:
   managed   the keys that users must not set, with their values; an empty value is omitted
   layers    the users' "config" values, in increasing precedence
 */}}
-{{- define "io.argosy.config" -}}
+{{- define "argosy.config" -}}
 {{- $config := dict }}
 {{- range .layers }}
-  {{- include "io.argosy.flatten" (dict "into" $config "prefix" "" "map" .) }}
+  {{- include "argosy.flatten" (dict "into" $config "prefix" "" "map" .) }}
 {{- end }}
 {{- $managed := merge (dict "secretFile" "/etc/argosy/secret/cluster.secret") .managed }}
 {{- range $name, $port := .ports }}
   {{- $_ := set $managed (printf "%s.host" $name) "0.0.0.0" }}
   {{- $_ := set $managed (printf "%s.port" $name) $port }}
 {{- end }}
-{{- if include "io.argosy.tlsSecret" .root }}
+{{- if include "argosy.tlsSecret" .root }}
   {{- $_ := set $managed "client.tlsCertificate" "/etc/argosy/tls/tls.crt" }}
   {{- $_ := set $managed "client.tlsKey" "/etc/argosy/tls/tls.key" }}
   {{- $_ := set $managed "client.tls" (.root.Values.tls.required | ternary "required" "preferred") }}
@@ -116,10 +116,10 @@ The configuration of a server, as JSON with dotted keys. Takes:
 {{- end }}
 
 {{/* Copies nested keys into a dictionary as dotted keys. A null value removes the key. Takes into, prefix and map. */}}
-{{- define "io.argosy.flatten" -}}
+{{- define "argosy.flatten" -}}
 {{- range $key, $value := .map }}
   {{- if kindIs "map" $value }}
-    {{- include "io.argosy.flatten" (dict "into" $.into "prefix" (printf "%s%s." $.prefix $key) "map" $value) }}
+    {{- include "argosy.flatten" (dict "into" $.into "prefix" (printf "%s%s." $.prefix $key) "map" $value) }}
   {{- else if kindIs "invalid" $value }}
     {{- $_ := unset $.into (print $.prefix $key) }}
   {{- else }}

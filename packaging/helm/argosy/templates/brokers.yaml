@@ -1,4 +1,4 @@
-{{- range $group := include "io.argosy.brokerGroups" . | fromJsonArray }}
+{{- range $group := include "argosy.brokerGroups" . | fromJsonArray }}
 {{- $_ := set $group "root" $ }}
 
 {{- /* A time that is computed at each upgrade would allow a second bootstrap after the loss of all volumes. */}}
@@ -9,17 +9,17 @@
 {{- end }}
 {{- end }}
 
-{{- include "io.argosy.servers" . }}
+{{- include "argosy.servers" . }}
 
 {{- if eq .address "shared" }}
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "io.argosy.metadata" (pick . "root" "name") | nindent 2 }}
+  {{- include "argosy.metadata" (pick . "root" "name") | nindent 2 }}
 spec:
   selector:
-    {{- include "io.argosy.selector" . | nindent 4 }}
+    {{- include "argosy.selector" . | nindent 4 }}
   ports:
     - {name: client, port: {{ .ports.client }}, targetPort: client, appProtocol: tcp}
 {{- end }}
@@ -30,7 +30,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "io.argosy.metadata" (dict "root" $ "name" $name) | nindent 2 }}
+  {{- include "argosy.metadata" (dict "root" $ "name" $name) | nindent 2 }}
   {{- with $service.annotations }}
   annotations:
     {{- range $key, $value := . }}
@@ -50,7 +50,7 @@ spec:
   loadBalancerSourceRanges: {{ toJson . }}
   {{- end }}
   selector:
-    {{- include "io.argosy.selector" $group | nindent 4 }}
+    {{- include "argosy.selector" $group | nindent 4 }}
     {{- with .pod }}
     statefulset.kubernetes.io/pod-name: {{ . }}
     {{- end }}
@@ -70,12 +70,12 @@ kind: Pod
 metadata:
   name: {{ $replica }}-recovery
   namespace: {{ $.Release.Namespace | quote }}
-  {{- include "io.argosy.podMetadata" $pod | nindent 2 }}
+  {{- include "argosy.podMetadata" $pod | nindent 2 }}
 spec:
-  {{- include "io.argosy.podSpec" $pod | nindent 2 }}
+  {{- include "argosy.podSpec" $pod | nindent 2 }}
   terminationGracePeriodSeconds: 1
   containers:
-    - {{ include "io.argosy.container" $pod | indent 6 | trim }}
+    - {{ include "argosy.container" $pod | indent 6 | trim }}
       # The image has no sleep command, so the shell waits for input.
       command: [sh, -c, read line]
       stdin: true

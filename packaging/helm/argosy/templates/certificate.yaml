@@ -1,10 +1,10 @@
 {{- if .Values.tls.issuerRef }}
 {{- $_ := required "tls.issuerRef needs a name" .Values.tls.issuerRef.name }}
-{{- $name := include "io.argosy.name" . }}
+{{- $name := include "argosy.resourcePrefix" . }}
 {{- $services := list $name }}
 {{- $dnsNames := .Values.tls.extraDnsNames | default list }}
 {{- $ipAddresses := list }}
-{{- range $workload := include "io.argosy.namesrv" . | fromJson | append (include "io.argosy.brokerGroups" . | fromJsonArray) }}
+{{- range $workload := include "argosy.namesrv" . | fromJson | append (include "argosy.brokerGroups" . | fromJsonArray) }}
   {{- range until (int .replicas) }}
     {{- $services = append $services (printf "%s-%d" $workload.name .) }}
   {{- end }}
@@ -26,9 +26,9 @@
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
-  {{- include "io.argosy.metadata" (dict "root" . "name" $name) | nindent 2 }}
+  {{- include "argosy.metadata" (dict "root" . "name" $name) | nindent 2 }}
 spec:
-  secretName: {{ include "io.argosy.tlsSecret" . }}
+  secretName: {{ include "argosy.tlsSecret" . }}
   issuerRef:
     {{- toYaml .Values.tls.issuerRef | nindent 4 }}
   privateKey: {algorithm: ECDSA, size: 256, encoding: PKCS8}

@@ -1,24 +1,24 @@
 {{- if .Values.console.enabled }}
-{{- $name := printf "%s-console" (include "io.argosy.name" .) }}
+{{- $name := printf "%s-console" (include "argosy.resourcePrefix" .) }}
 {{- $console := merge (dict "name" $name "component" "console" "ports" (dict "http" 8084)) .Values.console }}
 {{- $_ := set $console "root" . }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  {{- include "io.argosy.metadata" (pick $console "root" "name") | nindent 2 }}
+  {{- include "argosy.metadata" (pick $console "root" "name") | nindent 2 }}
 spec:
   # The access token and the sessions exist only in one process.
   replicas: 1
   selector:
     matchLabels:
-      {{- include "io.argosy.selector" $console | nindent 6 }}
+      {{- include "argosy.selector" $console | nindent 6 }}
   template:
     metadata:
-      {{- include "io.argosy.podMetadata" $console | nindent 6 }}
+      {{- include "argosy.podMetadata" $console | nindent 6 }}
     spec:
-      {{- include "io.argosy.podSpec" $console | nindent 6 }}
+      {{- include "argosy.podSpec" $console | nindent 6 }}
       containers:
-        - {{ include "io.argosy.container" $console | indent 10 | trim }}
+        - {{ include "argosy.container" $console | indent 10 | trim }}
           command: [argosy, console, --host, 0.0.0.0]
           readinessProbe:
             httpGet: {path: /, port: http}
@@ -27,10 +27,10 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "io.argosy.metadata" (pick $console "root" "name") | nindent 2 }}
+  {{- include "argosy.metadata" (pick $console "root" "name") | nindent 2 }}
 spec:
   selector:
-    {{- include "io.argosy.selector" $console | nindent 4 }}
+    {{- include "argosy.selector" $console | nindent 4 }}
   ports:
     - {name: http, port: 8084, targetPort: http}
 {{- end }}

@@ -2,12 +2,12 @@
 apiVersion: v1
 kind: Service
 metadata:
-  {{- $name := printf "%s-headless" (include "io.argosy.name" .) }}
-  {{- include "io.argosy.metadata" (dict "root" . "name" $name "labels" (dict "app.kubernetes.io/component" "metrics")) | nindent 2 }}
+  {{- $name := printf "%s-headless" (include "argosy.resourcePrefix" .) }}
+  {{- include "argosy.metadata" (dict "root" . "name" $name "labels" (dict "app.kubernetes.io/component" "metrics")) | nindent 2 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector:
-    {{- include "io.argosy.releaseSelector" . | nindent 4 }}
+    {{- include "argosy.releaseSelector" . | nindent 4 }}
   ports:
     - {name: ops, port: 10914, targetPort: ops}

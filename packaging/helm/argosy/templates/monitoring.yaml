@@ -1,5 +1,5 @@
 {{- $monitoring := .Values.monitoring }}
-{{- $metadata := include "io.argosy.metadata" (dict "root" . "name" (include "io.argosy.name" .) "labels" $monitoring.labels) }}
+{{- $metadata := include "argosy.metadata" (dict "root" . "name" (include "argosy.resourcePrefix" .) "labels" $monitoring.labels) }}
 {{- $alerts := .Files.Get "files/alerts.yaml" }}
 {{- if $monitoring.serviceMonitor }}
 {{- $job := list "argosy" .Release.Namespace .Release.Name .Values.nameOverride | compact | join "/" }}
@@ -13,7 +13,7 @@ metadata:
 spec:
   selector:
     matchLabels:
-      {{- include "io.argosy.releaseSelector" . | nindent 6 }}
+      {{- include "argosy.releaseSelector" . | nindent 6 }}
       app.kubernetes.io/component: metrics
   endpoints:
     - port: ops

@@ -3,17 +3,17 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  {{- include "io.argosy.metadata" (dict "root" . "name" (include "io.argosy.name" .)) | nindent 2 }}
+  {{- include "argosy.metadata" (dict "root" . "name" (include "argosy.resourcePrefix" .)) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
-      {{- include "io.argosy.releaseSelector" . | nindent 6 }}
+      {{- include "argosy.releaseSelector" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
     - from:
         - podSelector:
             matchLabels:
-              {{- include "io.argosy.releaseSelector" . | nindent 14 }}
+              {{- include "argosy.releaseSelector" . | nindent 14 }}
     {{- range $rule := list
           (dict "from" $policy.clientsFrom "ports" (list 8081 10911))
           (dict "from" $policy.metricsFrom "ports" (list 8083 10914))

@@ -4,7 +4,7 @@
 {{- end }}
 
 {{- /* Helm passes the same Release dictionary to all charts, so each copy of this chart can record itself there. */}}
-{{- $copy := dict "alias" .Chart.Name "version" .Chart.Version "app" (include "io.argosy.appName" .) "name" (include "io.argosy.name" .) }}
+{{- $copy := dict "alias" .Chart.Name "version" .Chart.Version "app" (include "argosy.copyName" .) "name" (include "argosy.resourcePrefix" .) }}
 {{- $others := .Release.argosyCopies | default list }}
 {{- range $others }}
   {{- if ne .version $copy.version }}

@@ -23,11 +23,7 @@ final class ChartDependencyIT {
     void createParent(@TempDir Path directory) throws Exception {
         helm = new Helm(directory);
         parent = directory.resolve("parent");
-        // "helm create argosy" defines templates with these names.
-        Files.writeString(Files.createDirectories(parent.resolve("templates")).resolve("_helpers.tpl"), """
-                {{ define "argosy.name" }}{{ fail "the parent's name" }}{{ end }}
-                {{ define "argosy.labels" }}{{ fail "the parent's labels" }}{{ end }}
-                """);
+        Files.createDirectories(parent.resolve("templates"));
         for (String version : List.of("1.0.0", "2.0.0")) {
             helm.run("package", Helm.CHART, "--version", version, "--destination", parent + "/charts")
                     .succeeded();
@@ -100,8 +96,31 @@ final class ChartDependencyIT {
         assertThat(render("newer: {enabled: true, nameOverride: b}").failed()).contains("the same chart version");
     }
 
-    /** Writes the values to the parent's own file, because Helm merges the files of {@code --values} differently. */
+    @Test
+    void theTemplatesOfTheParentKeepTheNamesOfAnExistingReleaseAndBreakNoSelector() throws Exception {
+        // "helm create argosy" defines templates with these names.
+        Manifests rendered = Manifests.parse(render("""
+                first: {image: {repository: "argosy:1@sha256", tag: abc}}
+                second: {enabled: true, nameOverride: audit, fullnameOverride: own}
+                """, """
+                {{ define "argosy.name" }}{{ .Chart.Name }}{{ end }}
+                {{ define "argosy.labels" }}app.kubernetes.io/name: {{ .Chart.Name }}{{ end }}
+                """).succeeded());
+
+        assertThat(rendered.all("StatefulSet"))
+                .extracting(Manifests::name)
+                .containsExactlyInAnyOrder("first-g1", "first-namesrv", "own-g1", "own-namesrv");
+        assertThat(rendered.get("Service", "first-headless").findValuesAsText("app.kubernetes.io/name"))
+                .containsOnly("argosy");
+    }
+
     private Programs.Result render(String values) throws Exception {
+        return render(values, "");
+    }
+
+    /** Writes the values to the parent's own file, because Helm merges the files of {@code --values} differently. */
+    private Programs.Result render(String values, String templates) throws Exception {
+        Files.writeString(parent.resolve("templates/_helpers.tpl"), templates);
         Files.writeString(parent.resolve("values.yaml"), "tags: {optional: false}\n" + values);
         return helm.run("template", "shop", parent.toString());
     }
