@@ -27,7 +27,12 @@ abstract sealed class ProtobufMessage extends ReceivedMessage permits DeliveredM
 
     @Override
     public ByteBuffer bodyBuffer() {
-        return MessageBodyDecoder.decode(message(), MessageBodyDecoder.BYTES_MAX)
+        return message().getBody().asReadOnlyByteBuffer().slice();
+    }
+
+    @Override
+    public ByteBuffer decompressedBody() {
+        return MessageBodyDecoder.decode(message(), MessageBodyDecoder.SENDABLE_BYTES_MAX)
                 .asReadOnlyByteBuffer()
                 .slice();
     }

@@ -49,7 +49,15 @@ public abstract sealed class ReceivedMessage permits ProtobufMessage, CompactBat
     /** Returns a read-only view of the body, without copying it. */
     public abstract ByteBuffer bodyBuffer();
 
-    /** Returns the size of the body in bytes. If a RocketMQ gRPC producer compressed it, returns the stored size. */
+    /**
+     * Like {@link #bodyBuffer}, but each call decompresses a body that a RocketMQ gRPC producer sent with the encoding
+     * {@code GZIP}. The body stays compressed if it is corrupt, or if it would exceed 4 MiB.
+     */
+    public ByteBuffer decompressedBody() {
+        return bodyBuffer();
+    }
+
+    /** Returns the size of the body in bytes. */
     public abstract int bodySizeBytes();
 
     /** Returns the tag, if the producer set one. */

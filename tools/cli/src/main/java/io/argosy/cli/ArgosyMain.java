@@ -163,7 +163,12 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
 
     /** Like {@link #commandLineFor(String[])}, but with the given environment variables and profiles. */
     public static CommandLine commandLineFor(String[] words, CliEnvironment surroundings) {
-        CommandLine line = new CommandLine(new ArgosyMain(surroundings));
+        CommandLine line = new CommandLine(new ArgosyMain(surroundings)) {
+            @Override
+            public ParseResult parseArgs(String... args) {
+                return super.parseArgs(escapeContent(args));
+            }
+        };
         List<String> rest = GlobalOptionReorderer.skip(List.of(words));
         Optional<Class<?>> called =
                 rest.isEmpty() || rest.get(0).equals("help") ? Optional.empty() : named(COMMANDS, rest.get(0));
@@ -174,19 +179,21 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
         CommandHelp.install(line);
         CliExceptionHandler failures = new CliExceptionHandler();
         return line.registerConverter(Duration.class, new DurationConverter())
-                .setExpandAtFiles(!hasContentWithAtSign(words))
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setExecutionExceptionHandler(failures)
                 .setParameterExceptionHandler(failures);
     }
 
     /**
-     * Returns whether a body, key or other part of a message begins with {@code @}. Picocli would replace such a value
+     * Escapes each body, key or other part of a message that begins with {@code @}. Picocli would replace such a value
      * with the words of the file that it names, or remove the first of two at signs.
      */
-    private static boolean hasContentWithAtSign(String[] words) {
-        return IntStream.range(1, words.length)
-                .anyMatch(i -> words[i].startsWith("@") && CONTENT_OPTIONS.contains(words[i - 1]));
+    private static String[] escapeContent(String[] words) {
+        return IntStream.range(0, words.length)
+                .mapToObj(i -> i > 0 && words[i].startsWith("@") && CONTENT_OPTIONS.contains(words[i - 1])
+                        ? "@" + words[i]
+                        : words[i])
+                .toArray(String[]::new);
     }
 
     /** Rewrites the help text of picocli's built-in help command in the style of the other commands. */

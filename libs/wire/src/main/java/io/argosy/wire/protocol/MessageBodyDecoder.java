@@ -13,8 +13,11 @@ import java.util.zip.InflaterInputStream;
 /** Decompresses a message body that a gRPC producer compressed. Brokers store such a body as it was sent. */
 public final class MessageBodyDecoder {
 
-    /** The maximum decompressed size of a body for a consumer. */
+    /** The maximum decompressed size of a body for a remoting consumer. */
     public static final int BYTES_MAX = 16 << 20;
+
+    /** The maximum size of an uncompressed body. A result within this limit can be sent again. */
+    public static final int SENDABLE_BYTES_MAX = 4 << 20;
 
     private static final ByteString GZIP_HEADER = ByteString.fromHex("1f8b");
 

@@ -157,7 +157,7 @@ final class MessageCommandsTest {
         String file = "@" + Files.writeString(folder.resolve("arguments"), "--until-end");
 
         succeed("produce", "mentions", "-m", "@@all ${user.name}", "--key", "@@k");
-        succeed("produce", "mentions", "-m", file);
+        succeed("produce", "mentions", "-m", file, "@" + file("--queue=0"));
 
         assertThat(messages(succeed("consume", "mentions", file, "-o", "jsonl")))
                 .extracting(message ->
@@ -294,6 +294,13 @@ final class MessageCommandsTest {
         assertThat(export("zipped").out()).contains("an order");
         assertThat(succeed("consume", "zipped", "-g", "unzip", "-n", "1").out()).contains("an order");
         assertThat(succeed("message", "list", "zipped", "-o", "jsonl").out()).contains("an order");
+        try (ArgosyClient client = TestClusters.client(cluster.endpoints());
+                var consumer = client.simpleConsumer("unzips-itself")
+                        .subscribe("zipped")
+                        .build()) {
+            var received = await().until(() -> consumer.receive(1, Duration.ofMinutes(1)), got -> !got.isEmpty());
+            assertThat(received.get(0).body()).isEqualTo(body.toByteString().toByteArray());
+        }
     }
 
     private Run export(String topic) {

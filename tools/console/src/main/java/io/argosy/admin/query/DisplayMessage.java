@@ -62,9 +62,6 @@ public record DisplayMessage(
             Optional<String> text,
             String lacks) {
 
-        /** The limit for decompression, so that a search result needs no more memory than with uncompressed bodies. */
-        private static final int BODY_BYTES_MAX = 4 << 20;
-
         public static final OutputFields<Content> FIELDS = new OutputFields<Content>()
                 .json("bornAt", Content::bornAt)
                 .json("bornHost", Content::bornHost)
@@ -80,7 +77,8 @@ public record DisplayMessage(
 
         public static Content of(Message message, String lacks) {
             SystemProperties system = message.getSystemProperties();
-            ByteBuffer body = MessageBodyDecoder.decode(message, BODY_BYTES_MAX).asReadOnlyByteBuffer();
+            ByteBuffer body = MessageBodyDecoder.decode(message, MessageBodyDecoder.SENDABLE_BYTES_MAX)
+                    .asReadOnlyByteBuffer();
             return new Content(
                     at(system.getBornTimestamp()),
                     Optional.of(system.getBornHost()),
@@ -165,7 +163,7 @@ public record DisplayMessage(
     }
 
     public static DisplayMessage of(ReceivedMessage message) {
-        ByteBuffer body = message.bodyBuffer();
+        ByteBuffer body = message.decompressedBody();
         return new DisplayMessage(
                 message.messageId(),
                 message.topic(),
