@@ -19,6 +19,7 @@ import io.argosy.wire.name.DeadLetterProperties;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -88,10 +89,13 @@ final class JsonLinesFormat implements LineToMessageParser {
             value(key, "key").ifPresent(keys::add);
         }
         message.keys(keys.toArray(String[]::new));
+        JsonNode properties = read.path("properties");
         CommandFailure.usageIf(
-                read.hasNonNull("properties") && !read.path("properties").isObject(),
+                properties.isArray()
+                        ? !properties.isEmpty()
+                        : !properties.asText("").isEmpty(),
                 "the field properties is not a JSON object");
-        for (Map.Entry<String, JsonNode> property : read.path("properties").properties()) {
+        for (Map.Entry<String, JsonNode> property : properties.properties()) {
             // Drop the properties that record where a dead-letter message came from. Only brokers may set them, and
             // the resent message counts as new.
             if (!DeadLetterProperties.ORIGIN.contains(property.getKey())) {
@@ -105,18 +109,13 @@ final class JsonLinesFormat implements LineToMessageParser {
         value(read.path("queueId"), "queueId")
                 .ifPresent(queue ->
                         message.partitionKey(queue + read.path("brokerGroup").asText()));
-        Optional<Instant> due = value(read.path("due"), "due").map(JsonLinesFormat::deliveryTime);
-        due.ifPresent(message::deliverAt);
-        CommandFailure.usageIf(
-                due.isEmpty() && read.path("waits").asBoolean(),
-                "the message's transaction was not committed when it was exported; to send the message anyway,"
-                        + " remove the field waits");
-        read.fieldNames().forEachRemaining(name -> {
-            if (unknownFields.size() < UNKNOWN_FIELDS_MAX
-                    && !EXPORTED_FIELD.matcher(name).matches()) {
-                unknownFields.add(name);
-            }
-        });
+        if (read.path("waits").asBoolean()) {
+            message.deliverAt(deliveryTime(value(read.path("due"), "due")
+                    .orElseThrow(() -> CommandFailure.usage("the message's transaction was not committed when it was"
+                            + " exported; to send the message anyway, remove the field waits"))));
+        } else if (read.hasNonNull("due")) {
+            unknownFields.add("due");
+        }
         return message;
     }
 
@@ -130,7 +129,7 @@ final class JsonLinesFormat implements LineToMessageParser {
                         + " To send each whole line as the body, omit --format");
     }
 
-    private static JsonNode parse(byte[] line) {
+    private JsonNode parse(byte[] line) {
         CommandFailure.usageIf(
                 firstCharacter(line) == '[',
                 "the line begins a JSON array, but each line must be one message; convert the file with:"
@@ -150,12 +149,21 @@ final class JsonLinesFormat implements LineToMessageParser {
     }
 
     /** Reads the current value. Numbers stay text, because Jackson's own tree would turn 1.10 into 1.1. */
-    private static JsonNode tree(JsonParser parser) throws IOException {
+    private JsonNode tree(JsonParser parser) throws IOException {
         if (parser.hasToken(JsonToken.START_OBJECT)) {
             ObjectNode object = JSON.createObjectNode();
+            boolean isMessage = parser.getParsingContext().getParent().inRoot();
             while (parser.nextValue() != JsonToken.END_OBJECT) {
                 String name = parser.currentName();
-                if (object.replace(name, tree(parser)) != null) {
+                if (isMessage && !EXPORTED_FIELD.matcher(name).matches()) {
+                    if (unknownFields.size() < UNKNOWN_FIELDS_MAX) {
+                        unknownFields.add(name);
+                    }
+                    parser.skipChildren();
+                    continue;
+                }
+                JsonNode earlier = object.replace(name, tree(parser));
+                if (earlier != null && !earlier.equals(object.get(name))) {
                     throw CommandFailure.usage(
                             "the field " + ControlCharEscaper.shown(name) + " occurs twice; remove one of them");
                 }
@@ -173,12 +181,15 @@ final class JsonLinesFormat implements LineToMessageParser {
     }
 
     private static byte[] body(JsonNode read) {
-        Optional<String> text = value(read.path("body"), "body");
-        Optional<String> base64 = value(read.path("bodyBase64"), "bodyBase64");
+        Optional<byte[]> text = value(read.path("body"), "body").map(body -> body.getBytes(UTF_8));
+        Optional<byte[]> binary = value(read.path("bodyBase64"), "bodyBase64").map(JsonLinesFormat::decoded);
         CommandFailure.usageIf(
-                text.isPresent() && base64.isPresent(), "the line has both body and bodyBase64; remove one of them");
-        return text.map(body -> body.getBytes(UTF_8))
-                .or(() -> base64.map(JsonLinesFormat::decoded))
+                text.isPresent()
+                        && binary.isPresent()
+                        && binary.get().length > 0
+                        && !Arrays.equals(text.get(), binary.get()),
+                "the line has both body and bodyBase64, and they differ; remove one of them");
+        return text.or(() -> binary)
                 .orElseThrow(() -> CommandFailure.usage(
                         "the line has no body; use the format that 'argosy consume -o jsonl' prints"));
     }

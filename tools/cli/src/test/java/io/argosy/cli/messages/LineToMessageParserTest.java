@@ -88,12 +88,30 @@ final class LineToMessageParserTest {
             {"body":"a","bodyBase64":"Yg=="}            | both body and bodyBase64
             {"body":"a\\ud83d"}                         | body is not valid Unicode
             {"body":"a","waits":true}                   | transaction was not committed
-            {"body":"a","due":"soon"}                   | due is not a time
+            {"body":"a","waits":true,"due":"soon"}      | due is not a time
             """)
     void aJsonLineThatCannotBeImportedUnchangedIsRejected(String line, String reason) {
         assertThatThrownBy(() -> read("json", line))
                 .isInstanceOf(CommandFailure.class)
                 .hasMessageContaining(reason);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            {"body":"a","properties":[]}
+            {"body":"a","properties":""}
+            {"body":"a","body":"a"}
+            {"body":"a","headers":{"h":"1","h":"2"}}
+            {"body":"a","bodyBase64":""}
+            {"body":"a","bodyBase64":"YQ=="}
+            {"body":"a","due":"soon"}
+            {"body":"a","due":"2027-01-31T12:00:00Z"}
+            """)
+    void redundantAndForeignJsonFieldsDoNotChangeTheMessage(String line) {
+        Message message = read("json", line);
+
+        assertThat(body(message)).isEqualTo("a");
+        assertThat(message.deliverAt()).isEmpty();
     }
 
     @Test
