@@ -12,6 +12,8 @@ import java.util.Collection;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.core.MethodParameter;
 import org.springframework.core.ResolvableType;
@@ -29,6 +31,8 @@ import org.springframework.util.ReflectionUtils;
 
 /** Invokes a listener method for each message, through the bean's proxy if it has one. Thread-safe. */
 final class ListenerMethod implements MessageListener {
+
+    private static final Logger log = LoggerFactory.getLogger(ListenerMethod.class);
 
     private final Object bean;
     private final Method method;
@@ -49,8 +53,9 @@ final class ListenerMethod implements MessageListener {
         if (AopUtils.isCglibProxy(bean)
                 && Modifier.isFinal(declared.getModifiers())
                 && !Modifier.isStatic(declared.getModifiers())) {
-            throw new IllegalArgumentException(
-                    "it is final, so it would run on the bean's proxy, whose fields are null:" + " remove 'final'");
+            log.warn(
+                    "a final listener method runs on the bean's proxy, whose fields are null; remove 'final' method={}",
+                    declared);
         }
         ReflectionUtils.makeAccessible(method);
         this.argument = argument(new MethodParameter(declared, 0).withContainingClass(beanClass), converter);
@@ -90,7 +95,7 @@ final class ListenerMethod implements MessageListener {
             return ReceivedMessage::body;
         }
         if (type == String.class) {
-            return message -> new String(message.body(), UTF_8);
+            return message -> UTF_8.decode(message.decompressedBody()).toString();
         }
         MessageTypes.checkParameter(ResolvableType.forMethodParameter(parameter));
         MessageConverter found = converter.get();

@@ -65,9 +65,13 @@ final class PropertiesBindHandler extends AbstractBindHandler {
 
     private static Tls withSwitch(Tls tls, BindContext context) {
         Binder binder = context.getBinder();
+        if (tls.ca() != null
+                || tls.insecure()
+                || tls.certificate() != null
+                || binder.bind("argosy.tls.enabled", Boolean.class).isBound()) {
+            return tls;
+        }
         BindResult<Boolean> on = binder.bind(TLS, Bindable.of(Boolean.class));
-        return on.isBound() && !binder.bind("argosy.tls.enabled", Boolean.class).isBound()
-                ? new Tls(on.get(), tls.ca(), tls.insecure(), tls.certificate(), tls.key())
-                : tls;
+        return on.isBound() ? new Tls(on.get(), null, false, null, null) : tls;
     }
 }

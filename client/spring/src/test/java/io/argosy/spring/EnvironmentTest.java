@@ -98,6 +98,14 @@ final class EnvironmentTest {
                         .isEqualTo(new ArgosyProperties.Tls(true, null, false, null, null)));
     }
 
+    @Test
+    void theTlsSwitchMustBeABooleanOnlyIfItDecides() {
+        exported(Map.of("ARGOSY_TLS", "required", "ARGOSY_TLS_INSECURE", "true"))
+                .run(context -> assertThat(context).hasNotFailed());
+        exported(Map.of("ARGOSY_TLS", "required"))
+                .run(context -> assertThat(context).getFailure().rootCause().hasMessageContaining("required"));
+    }
+
     private static Stream<String> variables(String prefix, Class<?> type) {
         Stream<RecordComponent> nested = type.isRecord() ? Stream.of(type.getRecordComponents()) : Stream.empty();
         return Stream.concat(

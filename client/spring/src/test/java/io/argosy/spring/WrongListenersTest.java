@@ -190,9 +190,9 @@ final class WrongListenersTest {
     }
 
     @Test
-    void aFinalMethodOfAProxiedBeanIsRejected() {
+    void aFinalMethodOfAProxiedBeanIsAcceptedBecauseItMayUseNoField() throws IOException {
         beans.registerSingleton("bean", new ProxyFactory(new TakingText()).getProxy());
 
-        assertThatThrownBy(this::search).hasMessageContaining("remove 'final'");
+        assertThat(search()).hasSize(1);
     }
 }
