@@ -182,4 +182,27 @@ final class PushConsumerSimulationTest {
 
         assertThat(first).containsExactly(0L);
     }
+
+    @Test
+    void aClosingConsumerKeepsRenewingItsPrefetchedMessages() {
+        group.serveLeaseRenewals();
+        publish(1);
+        PushConsumer closing = consumer(FAST, first)
+                .threads(SimulatedExecutor.serial(time, Duration.ofSeconds(10).toNanos())
+                        .terminatingAfter(LeaseRenewalTerms.LEASE.multipliedBy(3)))
+                .build();
+        assertThat(time.awaitWithin(Duration.ofSeconds(5), () -> closing.cachedMessages() == 1))
+                .isTrue();
+        consumer(FAST, second).build();
+
+        // The interrupt skips the wait for the termination notice, during which no virtual time would pass.
+        Thread.currentThread().interrupt();
+        closing.close();
+
+        assertThat(Thread.interrupted()).isTrue();
+        assertThat(first).isEmpty();
+        assertThat(second).isEmpty();
+        time.pass(LeaseRenewalTerms.LEASE.multipliedBy(2));
+        assertThat(second).containsExactly(0L);
+    }
 }

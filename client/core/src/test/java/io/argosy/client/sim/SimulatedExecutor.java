@@ -1,5 +1,6 @@
 package io.argosy.client.sim;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.AbstractExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -10,6 +11,7 @@ public final class SimulatedExecutor extends AbstractExecutorService {
 
     private final VirtualTime time;
     private final LongSupplier delayNanos;
+    private Duration termination = Duration.ZERO;
 
     public SimulatedExecutor(VirtualTime time, LongSupplier delayNanos) {
         this.time = time;
@@ -23,6 +25,12 @@ public final class SimulatedExecutor extends AbstractExecutorService {
             freeAtNanos[0] = Math.max(freeAtNanos[0], time.nanoTime()) + taskNanos;
             return freeAtNanos[0] - time.nanoTime();
         });
+    }
+
+    /** Lets {@link #awaitTermination} take the given time, as if a task were still running. */
+    public SimulatedExecutor terminatingAfter(Duration duration) {
+        termination = duration;
+        return this;
     }
 
     @Override
@@ -50,6 +58,9 @@ public final class SimulatedExecutor extends AbstractExecutorService {
 
     @Override
     public boolean awaitTermination(long timeout, TimeUnit unit) {
+        if (!termination.isZero()) {
+            time.pass(termination);
+        }
         return true;
     }
 }
