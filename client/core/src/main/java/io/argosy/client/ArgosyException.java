@@ -13,7 +13,7 @@ import java.util.concurrent.ExecutionException;
  * </ul>
  *
  * <p>This class itself is thrown when a waiting thread is interrupted. The interrupt flag stays set, and the operation
- * may still complete.
+ * may still complete. It is also thrown, as {@link #retryable}, if an exception inside the client ended the last attempt.
  */
 public class ArgosyException extends RuntimeException {
 
@@ -151,6 +151,7 @@ public class ArgosyException extends RuntimeException {
     static ArgosyException of(CallFailure failure) {
         return switch (failure.kind()) {
             case NOT_REACHABLE -> new NotReachable(failure.getMessage());
+            case LOCAL -> new ArgosyException(failure.getMessage(), 0, true);
             case REFUSED -> new Refused(failure.getMessage(), failure.code());
             case BUSY -> new Busy(failure.getMessage(), failure.code());
             case UNKNOWN_OUTCOME -> new UnknownOutcome(failure.getMessage(), failure.code());

@@ -100,6 +100,9 @@ public final class ArgosyMetrics implements MeterBinder, AutoCloseable {
         if (failure instanceof ArgosyException.BufferFull) {
             return "buffer_full";
         }
+        if (failure.retryable()) {
+            return "client_error";
+        }
         return failure instanceof ArgosyException.Closed ? "closed" : "interrupted";
     }
 

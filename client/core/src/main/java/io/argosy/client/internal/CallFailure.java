@@ -15,6 +15,8 @@ public final class CallFailure extends RuntimeException {
     public enum Kind {
         /** No server could be reached, and the request is not known to have taken effect. */
         NOT_REACHABLE,
+        /** An exception in this process ended the request. It is retried, because the cause can be temporary. */
+        LOCAL,
         /** The server rejected the request, so retrying it unchanged is pointless. */
         REFUSED,
         /** The server is temporarily unable to process the request. */

@@ -187,8 +187,10 @@ public final class ClusterLink implements AutoCloseable {
     /** Converts the gRPC status of a failed call into a failure that explains the connection problem. */
     CallFailure notReachable(HostPort server, io.grpc.Status status) {
         boolean given = settings.accessPoints().contains(server);
-        return new CallFailure(
-                CallFailure.Kind.NOT_REACHABLE, 0, ErrorExplanations.transport(server, status, settings.tls(), given));
+        var kind = status.getCause() instanceof GrpcCall.LocalFailure
+                ? CallFailure.Kind.LOCAL
+                : CallFailure.Kind.NOT_REACHABLE;
+        return new CallFailure(kind, 0, ErrorExplanations.transport(server, status, settings.tls(), given));
     }
 
     // --- Server selection.

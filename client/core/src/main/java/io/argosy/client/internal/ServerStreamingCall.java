@@ -99,9 +99,7 @@ public final class ServerStreamingCall<Q, R> implements GrpcCall.Listener<R> {
         if (!cancelled) {
             link.distrust(target, server);
         }
-        reply.failed(new CallFailure(
-                cancelled ? Kind.CLOSED : Kind.NOT_REACHABLE,
-                0,
-                what + " failed: " + link.notReachable(server, status).getMessage()));
+        CallFailure why = link.notReachable(server, status);
+        reply.failed(new CallFailure(cancelled ? Kind.CLOSED : why.kind(), 0, what + " failed: " + why.getMessage()));
     }
 }

@@ -106,4 +106,16 @@ final class GrpcCallTest {
         assertThat(told).containsExactly("ended: left");
         assertThat(world.time.thrown()).isEmpty();
     }
+
+    @Test
+    void aRequestThatKeepsThrowingLocallyIsNoNetworkFailure() {
+        world.network.faults(new Faults(0, 1, 0, 0, 0, 0, 0));
+
+        var outcome = world.link.route("other", Duration.ofSeconds(1)).handle((route, e) -> CallFailure.unwrap(e));
+
+        assertThat(world.time.await(outcome))
+                .hasMessageContaining("an error in this client")
+                .extracting("kind")
+                .hasToString("LOCAL");
+    }
 }

@@ -442,7 +442,9 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     }
 
     private static boolean hadNoEffect(CallFailure failure) {
-        return failure.kind() == CallFailure.Kind.BUSY || failure.kind() == CallFailure.Kind.NOT_REACHABLE;
+        return failure.kind() == CallFailure.Kind.BUSY
+                || failure.kind() == CallFailure.Kind.NOT_REACHABLE
+                || failure.kind() == CallFailure.Kind.LOCAL;
     }
 
     private void retryOrFail(Request request, OrderedMessage send, boolean nothingHappened, ArgosyException failure) {

@@ -196,7 +196,9 @@ public final class QueueAssignmentPoller {
     }
 
     private static boolean isSilence(CallFailure why) {
-        return why.kind() == CallFailure.Kind.NOT_REACHABLE || why.kind() == CallFailure.Kind.UNKNOWN_OUTCOME;
+        return why.kind() == CallFailure.Kind.NOT_REACHABLE
+                || why.kind() == CallFailure.Kind.LOCAL
+                || why.kind() == CallFailure.Kind.UNKNOWN_OUTCOME;
     }
 
     private CompletableFuture<ShareQueuesResponse> send(ShareQueuesRequest.Builder request, Duration patience) {
