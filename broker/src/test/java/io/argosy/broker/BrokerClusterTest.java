@@ -262,6 +262,7 @@ final class BrokerClusterTest {
                 assertThat(served.values("argosy_group_dead_letters_total"))
                         .isNotEmpty()
                         .containsOnly(0.0);
+                assertThat(served.values("argosy_raft_elections_total")).anyMatch(elections -> elections >= 1);
                 assertThat(served.values("argosy_raft_leader_changes_total"))
                         .hasSize(1)
                         .allMatch(changes -> changes >= 1);

@@ -14,6 +14,7 @@ import io.argosy.raft.RaftRole;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.RoleChange;
+import io.argosy.raft.RoleChangeReason;
 import io.argosy.raft.ScrubStatus;
 import io.argosy.raft.storage.Disk;
 import io.argosy.wire.access.Quota;
@@ -30,6 +31,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -91,6 +93,7 @@ public final class BrokerMetrics {
     private final MeterRegistry registry;
     private final LongSupplier nanoClock;
     private final Counter leaderChanges;
+    private final Map<RoleChangeReason, Counter> roleChanges = new EnumMap<>(RoleChangeReason.class);
 
     public BrokerMetrics(MeterRegistry registry, LongSupplier nanoClock) {
         this.registry = registry;
@@ -98,6 +101,15 @@ public final class BrokerMetrics {
         this.leaderChanges = Counter.builder("argosy.raft.leader.changes")
                 .description("Leader changes that this replica has seen")
                 .register(registry);
+        for (RoleChangeReason reason : RoleChangeReason.values()) {
+            Counter.Builder counter = reason.isStepDown()
+                    ? Counter.builder("argosy.raft.step.downs")
+                            .description("Times that this replica stepped down as the leader")
+                    : Counter.builder("argosy.raft.elections")
+                            .description(
+                                    "Elections that this replica started, including those that failed at the pre-vote");
+            roleChanges.put(reason, counter.tag("reason", reason.label()).register(registry));
+        }
     }
 
     /** Wraps the disk so that its fsyncs are timed. */
@@ -184,8 +196,9 @@ public final class BrokerMetrics {
                 .register(registry);
     }
 
-    /** Increments the leader change counter if the role change names a new leader. */
+    /** Counts the reasons of a role change, and a leader change if it names a new leader. */
     public void countLeaderChanges(RoleChange change, ReplicaId self) {
+        change.reasons().stream().map(roleChanges::get).forEach(Counter::increment);
         boolean news = change.role() == RaftRole.LEADER
                 || change.leader().filter(leader -> !leader.equals(self)).isPresent();
         if (news) {

@@ -1,6 +1,7 @@
 package io.argosy.raft.core;
 
 import io.argosy.raft.ReplicaId;
+import io.argosy.raft.RoleChangeReason;
 
 /**
  * A leadership transfer in progress (Raft dissertation, 3.10; R13). The leader rejects proposals, waits until the
@@ -9,12 +10,18 @@ import io.argosy.raft.ReplicaId;
 final class LeadershipTransfer {
 
     private final ReplicaId target;
+    private final RoleChangeReason reason;
     private final long deadlineNanos;
     private boolean asked;
 
-    LeadershipTransfer(ReplicaId target, long deadlineNanos) {
+    LeadershipTransfer(ReplicaId target, RoleChangeReason reason, long deadlineNanos) {
         this.target = target;
+        this.reason = reason;
         this.deadlineNanos = deadlineNanos;
+    }
+
+    RoleChangeReason reason() {
+        return reason;
     }
 
     ReplicaId target() {

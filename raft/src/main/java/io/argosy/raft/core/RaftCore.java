@@ -11,6 +11,7 @@ import io.argosy.raft.RaftRole;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.RoleChange;
+import io.argosy.raft.RoleChangeReason;
 import io.argosy.raft.core.LostEntryElectionBounds.LostTermGap;
 import io.argosy.raft.core.RaftMessage.AppendRequest;
 import io.argosy.raft.core.RaftMessage.AppendResponse;
@@ -87,6 +88,8 @@ public final class RaftCore {
 
     // Volatile state. lastApplied <= commitIndex <= lastIndex
     private RaftRole role = RaftRole.FOLLOWER;
+    private final List<RoleChangeReason> unannouncedReasons = new ArrayList<>();
+    private RoleChangeReason leaderLossReason = RoleChangeReason.LEADER_DOWN;
     private Optional<ReplicaId> leader = Optional.empty();
     private long commitIndex;
     private long lastApplied;
@@ -376,7 +379,7 @@ public final class RaftCore {
     public void peerLost(ReplicaId peer, long nowNanos) {
         readClock(nowNanos);
         if (participates && role == RaftRole.FOLLOWER && isLeader(peer)) {
-            forgetLeader(peer);
+            forgetLeader(peer, RoleChangeReason.LEADER_DOWN);
         }
     }
 
@@ -406,7 +409,7 @@ public final class RaftCore {
         // Step down for a slow disk only if another voter's disk is healthy, or if this disk has stalled. If all disks
         // are equally slow, for example a shared disk, a leader change would only add an outage.
         if (stalled || (slow && replicator.hasHealthySuccessor(this.nowNanos, config.electionMinNanos()))) {
-            resign();
+            resign(RoleChangeReason.SLOW_DISK);
         }
     }
 
@@ -425,7 +428,7 @@ public final class RaftCore {
     public void electable(boolean electable) {
         this.electable = electable;
         if (!electable) {
-            resign();
+            resign(RoleChangeReason.CORRUPT_DATA);
         }
     }
 
@@ -472,7 +475,7 @@ public final class RaftCore {
      */
     public void needSnapshot(long upToIndex) {
         missing.needSnapshot(upToIndex);
-        resign();
+        resign(RoleChangeReason.CORRUPT_DATA);
     }
 
     /** The action to take for a received snapshot. */
@@ -628,11 +631,16 @@ public final class RaftCore {
         resetElectionTimer();
     }
 
-    /** Steps down if this replica is the leader, and notifies the peers. Used, for example, before a planned stop. */
+    /** Steps down if this replica is the leader, and notifies the peers. Call it before a planned stop. */
     public void resign() {
+        resign(RoleChangeReason.SHUTDOWN);
+    }
+
+    private void resign(RoleChangeReason reason) {
         if (role != RaftRole.LEADER) {
             return;
         }
+        unannouncedReasons.add(reason);
         for (PeerProgress peer : replicator.peers()) {
             outbox.now(peer.id, new LeaderResigned(term));
         }
@@ -727,7 +735,7 @@ public final class RaftCore {
         if (unfit.isPresent()) {
             return new RaftAdminDecision.Rejected(unfit.get());
         }
-        beginTransfer(target.get());
+        beginTransfer(target.get(), RoleChangeReason.TRANSFER_REQUESTED);
         return new RaftAdminDecision.TransferStarted(target.get());
     }
 
@@ -776,9 +784,10 @@ public final class RaftCore {
         handedApplyIndex = applyIndex();
         Optional<RoleChange> roleChange = Optional.empty();
         if (roleChanged()) {
-            announced = new RoleChange(role, term, leader);
+            announced = new RoleChange(role, term, leader, unannouncedReasons);
             roleChange = Optional.of(announced);
         }
+        unannouncedReasons.clear();
         Optional<ReplicaId> snapshotFrom = fetchSnapshot;
         fetchSnapshot = Optional.empty();
         requireOrder();
@@ -964,6 +973,7 @@ public final class RaftCore {
             resetElectionTimer();
             return;
         }
+        unannouncedReasons.add(retriesFast() ? leaderLossReason : RoleChangeReason.ELECTION_TIMEOUT);
         // A pre-vote changes no state, so a replica that cannot win does not raise its term (Raft dissertation, 9.6).
         role = RaftRole.PRE_CANDIDATE;
         openBallot();
@@ -1302,7 +1312,8 @@ public final class RaftCore {
      * resigned. The remaining voters campaign one after another, ordered by priority and ID, to avoid split votes.
      * Skipping the timeout is safe, because its only purpose is to prevent needless leader changes.
      */
-    private void forgetLeader(ReplicaId lost) {
+    private void forgetLeader(ReplicaId lost, RoleChangeReason reason) {
+        leaderLossReason = reason;
         leader = Optional.empty();
         leaderLost = true;
         fastRetryEndNanos = nowNanos + config.electionMinNanos();
@@ -1372,7 +1383,7 @@ public final class RaftCore {
         if (m.term() > term) {
             becomeFollower(m.term(), Optional.empty());
         } else if (m.term() == term && role == RaftRole.FOLLOWER && isLeader(from)) {
-            forgetLeader(from);
+            forgetLeader(from, RoleChangeReason.LEADER_RESIGNED);
         }
     }
 
@@ -1382,6 +1393,7 @@ public final class RaftCore {
                 && isLeader(from)
                 && mayCampaign()
                 && held.hasLostNothing(commitIndex)) {
+            unannouncedReasons.add(RoleChangeReason.TRANSFER_TARGET);
             startElection(true);
         }
     }
@@ -1631,6 +1643,7 @@ public final class RaftCore {
         if (!replicator.heardFromMajority(nowNanos, timeouts.stretched(config.electionMaxNanos(), nowNanos))) {
             // Step down, because no majority has responded for an election timeout (CheckQuorum). The others may have
             // elected another leader, and proposals to this one cannot commit.
+            unannouncedReasons.add(RoleChangeReason.NO_QUORUM);
             stepDown();
             return;
         }
@@ -1663,7 +1676,9 @@ public final class RaftCore {
         Optional<PeerProgress> best = successors.best(commitIndex, nowNanos);
         if (best.filter(this::leadsBetter).isPresent()) {
             betterLeaderDueNanos = nowNanos + 20 * config.electionMaxNanos();
-            beginTransfer(best.get().id);
+            beginTransfer(
+                    best.get().id,
+                    best.get().priority > priority ? RoleChangeReason.LOWER_PRIORITY : RoleChangeReason.INELIGIBLE);
         }
     }
 
@@ -1672,8 +1687,8 @@ public final class RaftCore {
         return (peer.priority > priority && !peer.diskSlow) || missing.isBackfilling() || hasRoom;
     }
 
-    private void beginTransfer(ReplicaId target) {
-        transfer = Optional.of(new LeadershipTransfer(target, nowNanos + config.electionMinNanos()));
+    private void beginTransfer(ReplicaId target, RoleChangeReason reason) {
+        transfer = Optional.of(new LeadershipTransfer(target, reason, nowNanos + config.electionMinNanos()));
         sendTimeoutNow();
     }
 
@@ -1697,6 +1712,7 @@ public final class RaftCore {
      */
     private void depart() {
         successors.best(commitIndex, nowNanos).ifPresent(peer -> outbox.now(peer.id, new TimeoutNow(term)));
+        unannouncedReasons.add(RoleChangeReason.REMOVED);
         stepDown();
     }
 
@@ -1732,6 +1748,9 @@ public final class RaftCore {
 
     /** Becomes a follower in the given term, which is the current term or a higher one. */
     private void becomeFollower(long newTerm, Optional<ReplicaId> newLeader) {
+        if (role == RaftRole.LEADER) {
+            unannouncedReasons.add(transfer.map(LeadershipTransfer::reason).orElse(RoleChangeReason.HIGHER_TERM));
+        }
         if (newTerm > term) {
             adoptTerm(newTerm);
             resetElectionTimer();

@@ -14,6 +14,7 @@ import io.argosy.raft.RaftRole;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.RoleChange;
+import io.argosy.raft.RoleChangeReason;
 import io.argosy.raft.StateMachine;
 import io.argosy.raft.core.HardState;
 import io.argosy.raft.core.IndexRange;
@@ -124,6 +125,10 @@ final class ReplicaEventLoop implements SteppedWorker {
     private long persistedSequence;
     private long appliedIndex;
     private long nextTickNanos;
+    private final RecentMaximum longestWrite;
+    /** How late the ticks were. A JVM pause delays them, and so does an idle loop, by up to {@link #restNanosMax}. */
+    private final RecentMaximum longestPause;
+
     private boolean leaving;
     private boolean flushDiffers;
     /**
@@ -238,6 +243,8 @@ final class ReplicaEventLoop implements SteppedWorker {
                 surroundings.random(),
                 now);
         this.nextTickNanos = now + tickNanos;
+        this.longestWrite = new RecentMaximum(now);
+        this.longestPause = new RecentMaximum(now);
         this.appliedIndex = durablyApplied;
         this.tail = new LogTailCache(limits.tailCacheBytes());
         this.recent = new CacheEvictionAgeTracker(now);
@@ -681,7 +688,10 @@ final class ReplicaEventLoop implements SteppedWorker {
         if (ticked) {
             reportLogRange();
             core.tick(now);
-            core.diskHealth(writer.oldestPendingNanos(now), now);
+            long writeNanos = writer.oldestPendingNanos(now);
+            longestWrite.record(writeNanos, now);
+            longestPause.record(now - nextTickNanos, now);
+            core.diskHealth(writeNanos, now);
             core.diskFull(isOutOfSpace() || transport.hasWrongClock() || drainedNanos(now) > 0);
             evictOldEntries(now);
             nextTickNanos = now + tickNanos;
@@ -1048,6 +1058,16 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     private void announce(RoleChange change) {
+        for (RoleChangeReason reason : change.reasons()) {
+            log.info(
+                    "{} reason={} longestWriteMs={} longestPauseMs={} replica={} group={}",
+                    reason.isStepDown() ? "stepped down" : "started an election",
+                    reason.label(),
+                    longestWrite.millis(),
+                    longestPause.millis(),
+                    self,
+                    config.groupName());
+        }
         log.info(
                 "role={} term={} leader={} replica={} group={} lastIndex={} commitIndex={}",
                 change.role(),

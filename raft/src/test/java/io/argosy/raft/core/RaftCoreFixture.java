@@ -8,6 +8,7 @@ import io.argosy.raft.Membership;
 import io.argosy.raft.RaftMember;
 import io.argosy.raft.RaftRole;
 import io.argosy.raft.ReplicaId;
+import io.argosy.raft.RoleChangeReason;
 import io.argosy.raft.core.RaftMessage.AppendRequest;
 import io.argosy.raft.core.RaftMessage.AppendResponse;
 import io.argosy.raft.core.RaftMessage.HeartbeatResponse;
@@ -43,6 +44,7 @@ final class RaftCoreFixture {
     final List<ReadReady> readsReady = new ArrayList<>();
     final List<Long> readsFailed = new ArrayList<>();
     final List<LogRead> logReads = new ArrayList<>();
+    final List<RoleChangeReason> reasons = new ArrayList<>();
     long applyIndex;
     private long nowNanos = 1_000 * MILLI;
 
@@ -173,6 +175,7 @@ final class RaftCoreFixture {
         RaftOutput effects = core.takeEffects();
         effects.persist().ifPresent(pending::add);
         sent.addAll(effects.sendNow());
+        effects.roleChange().ifPresent(change -> reasons.addAll(change.reasons()));
         readsReady.addAll(effects.readsReady());
         readsFailed.addAll(effects.readsFailed());
         logReads.addAll(effects.logReads());

@@ -71,6 +71,11 @@ public final class MetricCatalog {
             gauge("argosy_raft_leader", "1 if this replica is the leader"),
             gauge("argosy_raft_leader_known", "1 if this replica knows the current leader"),
             counter("argosy_raft_leader_changes_total", "Leader changes that this replica has seen"),
+            counter("argosy_raft_step_downs_total", "Times that this replica stepped down as the leader", "reason"),
+            counter(
+                    "argosy_raft_elections_total",
+                    "Elections that this replica started, including those that failed at the pre-vote",
+                    "reason"),
             gauge("argosy_raft_term", "Current Raft term"),
             gauge("argosy_raft_first_index", "Index of the first entry in the log"),
             gauge("argosy_raft_last_index", "Index of the last entry in the log"),
