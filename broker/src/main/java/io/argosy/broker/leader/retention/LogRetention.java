@@ -278,7 +278,10 @@ public final class LogRetention {
             return false;
         }
         if (share >= config.trimShare() && machine.durableAppliedIndex() < trimIndex) {
+            PhaseTimer phases = new PhaseTimer(clock);
             machine.flush();
+            phases.end("flush");
+            log.info("flushed the state store for a trim upToIndex={} {}", trimIndex, phases);
         }
         long upTo = Math.min(trimIndex, machine.durableAppliedIndex());
         raft.trim(upTo);
@@ -288,6 +291,7 @@ public final class LogRetention {
     }
 
     private void proposeTrim(RaftStatus status, double share, long logBytesMax) {
+        PhaseTimer phases = new PhaseTimer(clock);
         long now = clock.millis();
         boolean ageIsDue = now >= nextAgeCheckMillis;
         BackupState backedUp = backup.current();
@@ -337,21 +341,24 @@ public final class LogRetention {
         // The steps below run later. If another leader has changed the state by then, the plan is out of date.
         BooleanSupplier planIsCurrent = () -> raft.status().term() == status.term();
         LongConsumer trim = copiedIndex -> {
+            phases.end("copy");
             stoppedShort = copiedIndex < bounded;
             long upToIndex = Math.min(copiedIndex, deletableIndex);
             if (upToIndex > queues.trimIndex() || floorsMove) {
-                propose(now, upToIndex, share, planIsCurrent);
+                propose(now, upToIndex, share, planIsCurrent, phases);
             } else {
                 proposing = false;
             }
         };
         Consumer<Boolean> copy = released -> {
+            phases.end("release");
             if (released && trims) {
                 copier.copy(bounded, plan.map(TrimPlan::toSave).orElse(List.of()), copyBytesMax, trim);
             } else {
                 trim.accept(queues.trimIndex());
             }
         };
+        phases.end("plan");
         proposing = true;
         if (releases) {
             releasedAtMillis = now;
@@ -412,11 +419,13 @@ public final class LogRetention {
         return new SizeTrim(Math.min(wantedIndex, blockedIndex - 1), allocation, plan);
     }
 
-    private void propose(long nowMillis, long upToIndex, double share, BooleanSupplier planIsCurrent) {
+    private void propose(
+            long nowMillis, long upToIndex, double share, BooleanSupplier planIsCurrent, PhaseTimer phases) {
         proposing = true;
         lastChance.beforeTrim(attempted.deletedBy(upToIndex, nowMillis), this::isFullForDeadLetters, () -> {
             if (planIsCurrent.getAsBoolean()) {
-                trim(nowMillis, upToIndex, share);
+                phases.end("deadLetter");
+                trim(nowMillis, upToIndex, share, phases);
             } else {
                 proposing = false;
             }
@@ -432,11 +441,12 @@ public final class LogRetention {
         return gate.logUsed() >= (1 + config.rejectShare()) / 2;
     }
 
-    private void trim(long nowMillis, long upToIndex, double share) {
+    private void trim(long nowMillis, long upToIndex, double share, PhaseTimer phases) {
         proposals.propose(new TrimLog(nowMillis, upToIndex), outcome -> {
             proposing = false;
             if (outcome.isDone()) {
-                log.info("trimmed the log upToIndex={} share={}", upToIndex, share);
+                phases.end("commit");
+                log.info("trimmed the log upToIndex={} share={} {}", upToIndex, share, phases);
             } else {
                 log.warn("log was not trimmed, retrying at the next check upToIndex={} result={}", upToIndex, outcome);
             }
