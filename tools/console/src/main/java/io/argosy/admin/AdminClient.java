@@ -3,6 +3,7 @@ package io.argosy.admin;
 import static io.grpc.stub.ClientCalls.blockingUnaryCall;
 
 import com.google.protobuf.Message;
+import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Replica;
 import io.argosy.client.internal.AdminCalls;
@@ -421,7 +422,9 @@ public final class AdminClient implements AutoCloseable {
     }
 
     private static CommandFailure failure(AdminStatus said) {
-        return new CommandFailure(exitCode(said.getCode()), said.getCode(), said.getMessage());
+        // A broker's error is one line, but can quote a filter or a client ID with line breaks.
+        return new CommandFailure(
+                exitCode(said.getCode()), said.getCode(), ControlCharEscaper.shown(said.getMessage()));
     }
 
     private static int exitCode(AdminCode code) {
