@@ -565,7 +565,8 @@ public final class LeaderWiring {
             String group, int topicId, ResetMode mode, Map<Integer, Long> offsets, Consumer<Outcome<?>> answer) {
         service.seek(group, topicId, mode, offsets, outcome -> {
             if (outcome.isDone()) {
-                offsets.keySet().forEach(queueId -> remotingGroups().reset(new GroupQueueKey(group, topicId, queueId)));
+                offsets.forEach((queueId, offset) ->
+                        remotingGroups().reset(new GroupQueueKey(group, topicId, queueId), offset));
                 dependencies
                         .state
                         .topics()

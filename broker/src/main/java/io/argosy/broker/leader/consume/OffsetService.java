@@ -63,13 +63,12 @@ record OffsetService(ConsumeService consuming) implements ConsumerOffsetApi {
      * group's progress. Other members of the group may acknowledge single messages, and their position in the queue is
      * stored separately. If so, the change moves that position to the committed offset too.
      *
-     * <p>An operator's offset reset also sets that position, so a commit below it must be a reset itself. The exception
-     * is a commit of a consumer that has yet to apply the operator's reset.
+     * <p>An operator's offset reset also sets that position, so a commit below it must be a reset itself.
      */
     private ProgressChange remotingCommit(GroupQueueKey queue, long offset) {
         QueueProgress progress = progressOf(queue);
         long position = progress.opened() ? progress.resumeOffset().orElseThrow() : progress.base();
-        if (offset < position && !consuming.remoting().isResetPending(queue)) {
+        if (offset < position) {
             return new ProgressChange.OffsetReset(offset, progress.handlesFrom());
         }
         return progress.opened() ? new ProgressChange.Skipped(offset) : new ProgressChange.PullCommitted(offset);

@@ -20,11 +20,6 @@ public interface RemotingPullCoordinator {
         return offset;
     }
 
-    /** Returns whether running consumers may still commit their offsets from before an operator's reset of the queue. */
-    default boolean isResetPending(GroupQueueKey queue) {
-        return false;
-    }
-
     /**
      * Returns this consumer's own resume offset in the queue, if it has one. The consumer continues at the higher of
      * this offset and its consumer group's committed offset.

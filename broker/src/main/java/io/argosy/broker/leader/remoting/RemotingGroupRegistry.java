@@ -52,6 +52,8 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
 
     private record Commit(QueueSharingMembers set, long offset, long atNanos) {}
 
+    private record Reset(long offset, long atNanos) {}
+
     private static final class Group {
         volatile GroupMembership membership = GroupMembership.EMPTY;
 
@@ -64,8 +66,8 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
 
         final Map<GroupQueueKey, Long> pulled = new ConcurrentHashMap<>();
 
-        /** The time of the last offset reset of each queue while the consumer group had members. */
-        final Map<GroupQueueKey, Long> resetNanos = new ConcurrentHashMap<>();
+        /** The last offset reset of each queue while the consumer group had members. */
+        final Map<GroupQueueKey, Reset> resets = new ConcurrentHashMap<>();
 
         final MemberFilterCombiner peerFilters = new MemberFilterCombiner();
 
@@ -98,7 +100,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
             return;
         }
         group.pulled.clear();
-        group.resetNanos.clear();
+        group.resets.clear();
         if (group.commits.isEmpty()) {
             groups.remove(name);
         } else {
@@ -167,22 +169,14 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
     }
 
     /** Discards the cached offset commits for a queue, because an operator has reset the consumer group's offset. */
-    public void reset(GroupQueueKey queue) {
+    public void reset(GroupQueueKey queue, long offset) {
         group(queue.group()).ifPresent(group -> {
             group.commits.remove(queue);
             group.pulled.remove(queue);
             if (!group.membership.members().isEmpty()) {
-                group.resetNanos.put(queue, timers.nanoTime());
+                group.resets.put(queue, new Reset(offset, timers.nanoTime()));
             }
         });
-    }
-
-    @Override
-    public boolean isResetPending(GroupQueueKey queue) {
-        return group(queue.group())
-                .map(group -> group.resetNanos.get(queue))
-                .filter(resetNanos -> timers.nanoTime() - resetNanos < RESET_DELAY.toNanos())
-                .isPresent();
     }
 
     /**
@@ -201,7 +195,22 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
     @Override
     public long commit(CallContext caller, GroupQueueKey queue, long offset) {
         Group group = groups.get(queue.group());
-        if (group == null || (!group.membership.isDivided() && !group.commits.containsKey(queue))) {
+        if (group == null) {
+            return offset;
+        }
+        // A member that has yet to apply an operator's reset must not undo it with its old offset.
+        Reset reset = group.resets.get(queue);
+        if (reset != null
+                && offset < reset.offset
+                && timers.nanoTime() - reset.atNanos < RESET_DELAY.toNanos()
+                && group.setOf(caller).isPresent()) {
+            return lowestCommit(group, caller, queue, reset.offset);
+        }
+        return lowestCommit(group, caller, queue, offset);
+    }
+
+    private long lowestCommit(Group group, CallContext caller, GroupQueueKey queue, long offset) {
+        if (!group.membership.isDivided() && !group.commits.containsKey(queue)) {
             return offset;
         }
         long nowNanos = timers.nanoTime();

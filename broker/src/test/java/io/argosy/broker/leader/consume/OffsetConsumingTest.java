@@ -14,7 +14,6 @@ import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
 import io.argosy.broker.state.command.ConsumerGroupSettings.StartPosition;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
-import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.GetOffsetRequest;
 import io.argosy.proto.v2.GetOffsetResponse;
@@ -347,23 +346,6 @@ class OffsetConsumingTest {
 
         assertThat(committed(Protocol.PULL, 0)).hasValue(3);
         assertThat(lag()).isZero();
-    }
-
-    @Test
-    void aRunningRemotingConsumerDoesNotUndoASkipThatItHasYetToApply() {
-        leader.publish(0, 6);
-        commit(Protocol.REMOTING, 0, 1);
-        leader.consuming.track(new RemotingPullCoordinator() {
-            @Override
-            public boolean isResetPending(GroupQueueKey queue) {
-                return true;
-            }
-        });
-        resetTo(ResetMode.SKIP, 5);
-
-        commit(Protocol.REMOTING, 0, 2);
-
-        assertThat(committed(Protocol.REMOTING, 0)).hasValue(5);
     }
 
     private void resetTo(ResetMode move, long offset) {

@@ -283,22 +283,24 @@ final class MemberSetsTest {
         assertThat(groups.resumeOffset(context("a"), QUEUE)).hasValue(100);
         assertThat(groups.commit(context("b"), QUEUE, 200)).isEqualTo(100);
 
-        groups.reset(QUEUE);
+        groups.reset(QUEUE, 0);
         assertThat(groups.resumeOffset(context("a"), QUEUE)).isEmpty();
     }
 
     @Test
-    void aResetIsPendingOnlyWhileRunningMembersMayNotHaveAppliedIt() {
-        groups.reset(QUEUE);
+    void aLowerCommitIsRaisedToAResetOnlyForMembersThatMayNotHaveAppliedIt() {
+        groups.reset(QUEUE, 500);
         watch(member("a", "t:x").addKnown("a"));
-        assertThat(groups.isResetPending(QUEUE)).isFalse();
+        assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(100);
 
-        groups.reset(QUEUE);
+        groups.reset(QUEUE, 500);
         timers.advance(RemotingGroupRegistry.RESET_DELAY.minus(MOMENT));
-        assertThat(groups.isResetPending(QUEUE)).isTrue();
+        assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(500);
+        assertThat(groups.commit(context("a"), QUEUE, 600)).isEqualTo(600);
+        assertThat(groups.commit(context("tool"), QUEUE, 100)).isEqualTo(100);
 
         timers.advance(MOMENT);
-        assertThat(groups.isResetPending(QUEUE)).isFalse();
+        assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(100);
     }
 
     @Test

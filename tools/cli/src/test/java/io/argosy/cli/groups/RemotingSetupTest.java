@@ -235,6 +235,35 @@ final class RemotingSetupTest {
                 .doesNotContain("group forget");
     }
 
+    /** A Java client commits its old offset for 10 s after a reset. It then commits the new one, and reads it back. */
+    @Test
+    void aRunningConsumerResumesAtABackwardSeekAlthoughItCommittedItsOldOffset() throws Exception {
+        assertThat(run("group", "create", "replaying").code()).isZero();
+        assertThat(run("group", "seek", "replaying", "events", "--to-offset", "2")
+                        .code())
+                .isZero();
+        RemotingSocket client =
+                consumer("a", "replaying", "\"consumeType\":\"CONSUME_PASSIVELY\",", tags("events", "*"));
+        assertThat(run("group", "seek", "replaying", "events", "--to-offset", "1")
+                        .code())
+                .isZero();
+
+        ok(client.request(COMMIT, queue("replaying", "events", "commitOffset", "2"), ""));
+        ok(client.request(COMMIT, queue("replaying", "events", "commitOffset", "1"), ""));
+
+        assertThat(client.request(QUERY_OFFSET, queue("replaying", "events"), "")
+                        .fields()
+                        .path("offset")
+                        .asInt())
+                .isEqualTo(1);
+    }
+
+    @Test
+    void aLineBreakInAFilterStaysOnTheLineOfTheError() {
+        assertThat(run("group", "drop-filter", "any", "events", "a\nb", "--yes").err())
+                .contains("the filter a\\nb");
+    }
+
     @Test
     void overlappingSubscriptionsAreDiagnosed() throws Exception {
         consumer("a", "overlapping", "", tags("events", "bill"));
