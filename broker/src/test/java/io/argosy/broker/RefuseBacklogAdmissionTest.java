@@ -161,6 +161,13 @@ class RefuseBacklogAdmissionTest {
         assertThat(check(TENANT, toRefuse("first"), toRefuse("second"))).containsOnlyKeys(1);
     }
 
+    @Test
+    void aCheckLimitsHowOftenItMeasuresATopic() {
+        var change = toRefuse("repeated");
+
+        assertThat(check(TENANT, change, change, change)).containsOnlyKeys(2);
+    }
+
     private static Map<Integer, String> check(Who who, AlterTopicRequest.Builder... changes) {
         var request = CheckChangesRequest.newBuilder();
         List.of(changes).forEach(change -> request.addChangesBuilder().setTopic(change));

@@ -34,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ChangeSimulation {
 
+    /** Each change can measure the topic's backlog. A plan needs one for the settings, and one for the queues. */
+    private static final int CHANGES_PER_TOPIC_MAX = 2;
+
     private final AdminDependencies parts;
     private final AdminCaller caller;
     private final GroupSettingHandler groups;
@@ -45,6 +48,7 @@ final class ChangeSimulation {
 
     private final Map<String, Long> reservedByPrefix = new HashMap<>();
     private final Set<String> deletedGroups = new HashSet<>();
+    private final Map<String, Integer> changesByTopic = new HashMap<>();
     private long queues;
     private @Nullable List<TopicBacklog> measured;
 
@@ -147,6 +151,9 @@ final class ChangeSimulation {
 
     private Optional<String> putTopic(AlterTopicRequest request, List<String> readers) {
         String name = request.getName();
+        if (changesByTopic.merge(name, 1, Integer::sum) > CHANGES_PER_TOPIC_MAX) {
+            return Optional.of("at most " + CHANGES_PER_TOPIC_MAX + " changes of one topic can be checked at once");
+        }
         Optional<TopicView> current = Optional.ofNullable(topics.get(name));
         int queueCount = request.getQueueCount() != 0
                 ? request.getQueueCount()
