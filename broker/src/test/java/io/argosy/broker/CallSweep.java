@@ -3,6 +3,9 @@ package io.argosy.broker;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.argosy.broker.RpcAuthorizationMatrixTest.Who;
+import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.PlannedChange;
 import io.argosy.server.config.HostPort;
 import io.argosy.server.remoting.RemotingSocket;
 import io.argosy.server.remoting.RequestCode;
@@ -126,6 +129,11 @@ record CallSweep(HostPort address, ManagedChannel channel, Who user, List<Target
                                     target,
                                     field.getName().equals("group") ? target.group : target.topic,
                                     options);
+                        case "changes" ->
+                            PlannedChange.newBuilder()
+                                    .setTopic((AlterTopicRequest)
+                                            fill(AlterTopicRequest.newBuilder(), target, target.topic, options))
+                                    .build();
                         case "long_polling_timeout" ->
                             message.newBuilderForField(field).build();
                         default -> null;
@@ -139,6 +147,9 @@ record CallSweep(HostPort address, ManagedChannel channel, Who user, List<Target
                             : null;
                 default -> scalar(field, target, name, options);
             };
+            if (value instanceof ClusterSettings) {
+                continue; // Only a superuser may send them.
+            }
             if (value != null && field.isRepeated()) {
                 message.addRepeatedField(field, value);
             } else if (value != null) {

@@ -24,10 +24,12 @@ import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.GrantedAction;
+import io.argosy.proto.v1.ListClientsRequest;
 import io.argosy.proto.v1.ReloadRequest;
 import io.argosy.proto.v1.SeekGroupRequest;
 import io.argosy.proto.v1.User;
 import io.argosy.proto.v1.WhenFull;
+import io.argosy.proto.v2.ClientType;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageQueue;
@@ -37,10 +39,13 @@ import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SystemProperties;
+import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.server.config.HostPort;
 import io.argosy.server.remoting.RemotingSocket;
 import io.argosy.wire.testing.LongRun;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -69,8 +74,10 @@ final class TenantNamesTest {
     private static final Who SHOP = Who.MANAGER;
     /** May manage the namespace shop, and describe the cluster. */
     private static final Who SHOP_OPERATOR = Who.WATCHER;
+    /** A user of bank that sends to a topic of shop. */
+    private static final Who BANK_PRODUCER = Who.WRITER;
 
-    private static final Pattern OF_BANK = Pattern.compile("bank[%\\w-]*");
+    private static final Pattern OF_BANK = Pattern.compile("bank[%\\w-]*|(?<!client-of-)" + BANK_PRODUCER);
 
     /** Matches the responses to requests that were not executed, because they are malformed or not permitted. */
     private static final Predicate<String> NOT_EXECUTED = Pattern.compile(
@@ -133,6 +140,7 @@ final class TenantNamesTest {
                                 .build())
                         .getStatus()));
 
+        announceProducer("shop%orders");
         join("bank", "bank-host", "bank%ledger", "shop%orders");
         join(Who.SUPERUSER.name(), "consumer", "shop%mixed", "bank%payments");
         join(Who.SUPERUSER.name(), "second", "shop%mixed", "shop%orders");
@@ -177,6 +185,8 @@ final class TenantNamesTest {
                 "quota topics",
                 "origin_topic: \"(hidden, id",
                 "conflicts {",
+                "rejections {",
+                "client-of-" + BANK_PRODUCER,
                 "deleted {");
         Map<String, String> rejected = new TreeMap<>();
         exchanges.forEach(each -> rejected.putIfAbsent(each.call(), each.response()));
@@ -301,6 +311,7 @@ final class TenantNamesTest {
                                 User.newBuilder().setName(SHOP.name()).setTopics(1),
                                 User.newBuilder().setName(SHOP_OPERATOR.name()),
                                 User.newBuilder().setName(Who.READER.name()),
+                                User.newBuilder().setName(BANK_PRODUCER.name()),
                                 User.newBuilder().setName("bank")))
                 .addAllNamespaces(List.of("bank", "shop"))
                 .putNamespaceReserves("shop", 2 << 20);
@@ -315,6 +326,7 @@ final class TenantNamesTest {
                         SHOP_OPERATOR + " DESCRIBE cluster",
                         "READER DESCRIBE group:shop%app",
                         "READER SUBSCRIBE topic:bank%payments",
+                        BANK_PRODUCER + " PUBLISH topic:shop%orders",
                         "bank SUBSCRIBE group:bank%*",
                         "bank SUBSCRIBE topic:shop%orders")
                 .map(grant -> grant.split(" ", -1))
@@ -396,6 +408,25 @@ final class TenantNamesTest {
                 BuryMessageRequest.newBuilder().setGroup(group).setTopic(topic).build();
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertOk(one.admin().buryMessage(first).getStatus()));
+    }
+
+    private void announceProducer(String topic) {
+        TelemetryCommand.Builder command = TelemetryCommand.newBuilder();
+        command.getSettingsBuilder()
+                .setClientType(ClientType.PRODUCER)
+                .getPublishingBuilder()
+                .addTopicsBuilder()
+                .setName(topic);
+        var call = one.channel(one.broker.clientAddress())
+                .newCall(MessagingServiceGrpc.getTelemetryMethod(), CallOptions.DEFAULT);
+        call.start(new ClientCall.Listener<>() {}, RpcAuthorizationMatrixTest.headers(BANK_PRODUCER));
+        call.sendMessage(command.build());
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(one.admin()
+                                .listClients(ListClientsRequest.getDefaultInstance())
+                                .getClientsList())
+                        .anyMatch(client -> client.getUser().equals(BANK_PRODUCER.name())
+                                && client.getTopicsList().contains(topic)));
     }
 
     private void join(String user, String clientId, String group, String topic) throws IOException {

@@ -8,6 +8,7 @@ import io.argosy.proto.v1.ListClientsRequest;
 import io.argosy.proto.v1.ListClientsResponse;
 import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.AccessPermission.Resource;
+import io.argosy.wire.name.Namespaces;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -53,6 +54,10 @@ record ListClientsHandler(ClientRegistry clients) {
     private static ClientInfo info(ClientDescription client, AdminCaller operator) {
         // A caller who may describe a consumer group may also see which topics it reads, subject to NameRedactor.
         boolean whole = !client.group().isEmpty() || seesAll(operator);
+        // A producer that sends to a namespace may belong to another team.
+        boolean showsUser = whole
+                || client.user().equals(operator.user())
+                || client.topics().names().stream().map(Namespaces::prefixOf).allMatch(String::isEmpty);
         ClientInfo.Builder info = ClientInfo.newBuilder()
                 .setClientId(client.clientId())
                 .setClientType(client.type().number())
@@ -65,7 +70,7 @@ record ListClientsHandler(ClientRegistry clients) {
                 .setVersion(client.program().version())
                 .setAddress(client.program().address())
                 .setNamespace(client.program().namespace())
-                .setUser(client.user())
+                .setUser(showsUser ? client.user() : "")
                 .setReplicaId(client.replica())
                 .setSilentMillis(client.silent().toMillis())
                 .setEnd(
