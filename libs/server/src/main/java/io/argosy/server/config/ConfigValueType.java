@@ -199,12 +199,7 @@ public record ConfigValueType<T>(String name, String allowed, Function<String, T
     }
 
     private static String writeDuration(Duration value) {
-        // Write durations under four days in hours, because 24h and 72h are more common than 1d and 3d.
         long nanos = value.toNanos();
-        long hour = 3_600_000_000_000L;
-        if (nanos % hour == 0 && nanos != 0 && nanos < 96 * hour) {
-            return nanos / hour + "h";
-        }
         return nanos == 0 ? "0s" : writeScaled(nanos, NANOS_BY_UNIT);
     }
 

@@ -304,7 +304,7 @@ final class ResolvedConfigTest {
                         bytes.write(1L << 30),
                         bytes.write((1L << 20) + 1),
                         bytes.write(0L)))
-                .containsExactly("72h", "366d", "1500ms", "5m", "0s", "1GiB", "1048577B", "0B");
+                .containsExactly("3d", "366d", "1500ms", "5m", "0s", "1GiB", "1048577B", "0B");
     }
 
     @Test
