@@ -261,6 +261,17 @@ final class ApplyCommandTest {
     }
 
     @Test
+    void aDeadLetterTopicThatDoesNotExistYetMakesTheResultPartial() throws IOException {
+        String file = "topics: {'%DLQ%later': {retention: 30d}}";
+
+        assertThat(partial(apply(file, "--dry-run")).err()).contains("%DLQ%later is skipped");
+        partial(apply(file));
+
+        argosy("topic create %DLQ%later");
+        assertThat(ok(apply(file)).out()).contains("30d");
+    }
+
+    @Test
     void aRerunCompletesAnApplyThatStoppedBetweenTwoChanges() throws IOException {
         Files.writeString(folder.resolve("tenant.secret"), SECRET);
         ok(apply("users: {tenant: {secret-from: tenant.secret, permissions: [manage topic:t-*]}}"));
