@@ -101,7 +101,7 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
                 changes.forEach(this::print);
             }
             report(plan, changes, executes ? changes.size() : 0);
-            boolean differs = !plan.isComplete() || (check && !changes.isEmpty());
+            boolean differs = !plan.kept().isEmpty() || (check && !changes.isEmpty());
             return differs ? CliExitCodes.PARTIAL : CliExitCodes.OK;
         }
     }

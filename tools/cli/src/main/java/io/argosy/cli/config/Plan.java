@@ -68,7 +68,6 @@ final class Plan {
     private final List<Step> deletions = new ArrayList<>();
     private final List<Kept> kept = new ArrayList<>();
     private int unlisted;
-    private boolean skipsResources;
     private Optional<ClusterSettings> settings = Optional.empty();
 
     Plan(DesiredConfig desired, ClusterState cluster, Options options, DescribeCallerResponse caller) {
@@ -152,16 +151,6 @@ final class Plan {
                 .flatMap(name ->
                         Stream.ofNullable(restorable.get(name)).map(until -> kind.recreationWarning(name, until)))
                 .toList();
-    }
-
-    /** Records that a listed resource cannot be created yet. */
-    void skipResource() {
-        skipsResources = true;
-    }
-
-    /** Returns whether the cluster matches the files after all steps. */
-    boolean isComplete() {
-        return kept.isEmpty() && !skipsResources;
     }
 
     void reject(String problem) {

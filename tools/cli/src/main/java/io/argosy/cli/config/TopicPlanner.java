@@ -87,7 +87,6 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
         if (!current.exists() && !ResourceNames.creatableBySend(wanted.name())) {
             runner.note("note: topic " + wanted.name()
                     + " is skipped, because the brokers have not created it yet; apply the file again when it exists");
-            plan.skipResource();
             return;
         }
         var changed = wanted.changedFrom(current);

@@ -261,11 +261,10 @@ final class ApplyCommandTest {
     }
 
     @Test
-    void aDeadLetterTopicThatDoesNotExistYetMakesTheResultPartial() throws IOException {
+    void theSettingsOfADeadLetterTopicApplyOnceItExists() throws IOException {
         String file = "topics: {'%DLQ%later': {retention: 30d}}";
 
-        assertThat(partial(apply(file, "--dry-run")).err()).contains("%DLQ%later is skipped");
-        partial(apply(file));
+        assertThat(ok(apply(file)).err()).contains("%DLQ%later is skipped");
 
         argosy("topic create %DLQ%later");
         assertThat(ok(apply(file)).out()).contains("30d");
