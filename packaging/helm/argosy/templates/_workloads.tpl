@@ -65,6 +65,10 @@ A broker group with an external address also has "external": the host and port o
         "namesrv" (include "argosy.namesrvAddresses" (dict "root" $ "port" 8082))
         "advertisedClientAddress" (empty $external | ternary $advertised $w.address) }}
   {{- $config := include "argosy.config" (dict "root" $ "ports" $ports "managed" $managed "layers" (list $.Values.broker.config $values.config)) | fromJson }}
+  {{- $openTo := dig "client.openTo" "everybody" $config }}
+  {{- if not (has $openTo (list "users" "this-machine" "everybody")) }}
+    {{- fail (printf "%s: client.openTo must be users, this-machine or everybody, not '%v'" $path $openTo) }}
+  {{- end }}
   {{- $_ := set $w "config" $config }}
   {{- $workloads = append $workloads (merge (dict "name" $name "component" "broker" "group" $group "ports" $ports "external" $external) $w) }}
 {{- end }}

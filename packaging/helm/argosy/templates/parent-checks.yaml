@@ -4,7 +4,7 @@
 {{- end }}
 
 {{- /* Helm passes the same Release dictionary to all charts, so each copy of this chart can record itself there. */}}
-{{- $copy := dict "alias" .Chart.Name "version" .Chart.Version "app" (include "argosy.copyName" .) "name" (include "argosy.resourcePrefix" .) }}
+{{- $copy := dict "alias" .Chart.Name "version" .Chart.Version "app" (include "argosy.copyName" .) "name" (include "argosy.resourcePrefix" .) "secret" .Values.clusterSecret }}
 {{- $others := .Release.argosyCopies | default list }}
 {{- range $others }}
   {{- if ne .version $copy.version }}
@@ -13,6 +13,8 @@
     {{- fail (printf "%s and %s would select each other's pods: give the new copy its own nameOverride" .alias $copy.alias) }}
   {{- else if eq .name $copy.name }}
     {{- fail (printf "%s and %s would both name their resources %s: give the new copy its own fullnameOverride" .alias $copy.alias .name) }}
+  {{- else if deepEqual .secret $copy.secret }}
+    {{- fail (printf "%s and %s would accept each other's servers and operators: give the new copy its own clusterSecret" .alias $copy.alias) }}
   {{- end }}
 {{- end }}
 {{- $_ := set .Release "argosyCopies" (append $others $copy) }}

@@ -68,6 +68,7 @@ final class ChartDependencyIT {
                 second:
                   enabled: true
                   nameOverride: audit
+                  clusterSecret: {name: audit}
                   image: {repository: example.com/argosy, tag: v1}
                   monitoring: {serviceMonitor: true, prometheusRule: true}
                 """).succeeded());
@@ -93,6 +94,7 @@ final class ChartDependencyIT {
         assertThat(render("second: {enabled: true, nameOverride: b, fullnameOverride: shop-argosy}")
                         .failed())
                 .contains("its own fullnameOverride");
+        assertThat(render("second: {enabled: true, nameOverride: b}").failed()).contains("its own clusterSecret");
         assertThat(render("newer: {enabled: true, nameOverride: b}").failed()).contains("the same chart version");
     }
 
@@ -101,7 +103,7 @@ final class ChartDependencyIT {
         // "helm create argosy" defines templates with these names.
         Manifests rendered = Manifests.parse(render("""
                 first: {image: {repository: "argosy:1@sha256", tag: abc}}
-                second: {enabled: true, nameOverride: audit, fullnameOverride: own}
+                second: {enabled: true, nameOverride: audit, fullnameOverride: own, clusterSecret: {key: audit}}
                 """, """
                 {{ define "argosy.name" }}{{ .Chart.Name }}{{ end }}
                 {{ define "argosy.labels" }}app.kubernetes.io/name: {{ .Chart.Name }}{{ end }}

@@ -279,6 +279,7 @@ final class ChartRenderingIT {
             broker: {address: "mq:70000"}                           | from 1 to 65535
             {broker: {address: "mq:10911"}, groups: {g2: {}}}       | each broker group needs its own
             broker: {config: {peer: {port: 1}}}                     | manages the configuration key peer.port
+            broker: {config: {client: {openTo: user}}}              | client.openTo must be users
             broker: {config: {bootstrap.at: "2027-01-15T09:00:00Z"}} | manages the configuration key bootstrap.at
             broker: {env: [{ARGOSY_LOG_LEVEL: DEBUG}]}              | name
             broker: {address: "mq:1", externalService: {type: ClusterIP, loadBalancerSourceRanges: [a]}} | needs the type
