@@ -104,6 +104,45 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
     }
 
     @Test
+    @LongRun
+    void errorsAndWarningsNameTheNextStepForATeam() throws IOException {
+        team("hint", "queues: 2");
+        as(OPERATOR, "acl grant hint publish topic:hint%*");
+        as(OPERATOR, "acl grant hint subscribe topic:hint%*");
+
+        assertThat(rejected("export")).contains("--sections topics,groups");
+        assertThat(rejected("consume copy --until-end --namespace hint")).contains("topic create hint%copy");
+        assertThat(rejected("produce copy -m x --namespace hintt")).contains("there is no namespace hintt");
+        assertThat(rejected("produce copy -m x --namespace hint"))
+                .contains("counts deleted topics", "topic delete --deleted")
+                .containsOnlyOnce("FORBIDDEN")
+                .doesNotContain("permission");
+
+        as(OPERATOR, "user alter hint --queues 100");
+        as("hint", "topic create hint%copy");
+        for (String body : List.of("-m x", "--count 2")) {
+            as("hint", "topic delete hint%copy --yes");
+            assertThat(as("hint", "produce copy --namespace hint " + body).err())
+                    .contains("undelete --replace hint%copy");
+        }
+    }
+
+    private String rejected(String line) {
+        return exits(CliExitCodes.REFUSED, Run.of(words("hint", line))).err();
+    }
+
+    @Test
+    void theAuditLogRecordsWhatTheUserDid() throws IOException {
+        apply(0, OPERATOR, "users: {audited: {permissions: [manage topic:audited]}}", "");
+        as(OPERATOR, "user secret audited --secret-from " + folder.resolve(KEY_FILE));
+        apply(0, "audited", "topics: [audited]", "");
+
+        assertThat(as(OPERATOR, "audit list --kind all").out())
+                .contains("first secret of user audited")
+                .doesNotContain("describe replica");
+    }
+
+    @Test
     void creatingOverADeletedResourceNamesTheCommandThatRestoresIt() throws IOException {
         team("undo", "");
         String file = "{topics: {undo%t: {retention: 7d, broker-group: g1}}, groups: [undo%g]}";

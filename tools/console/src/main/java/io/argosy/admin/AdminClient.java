@@ -13,6 +13,7 @@ import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
 import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.DescribeCallerRequest;
 import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.wire.auth.ClusterSecret;
@@ -238,6 +239,23 @@ public final class AdminClient implements AutoCloseable {
     /** Returns the leader's view of the broker group, or any replica's view if there is no leader. */
     public DescribeReplicaResponse describe(Group group) {
         return ask(group, AdminClient::describeReplica);
+    }
+
+    /**
+     * Like {@link #describe}, but returns empty if the user has no permission on the cluster. Checks the permission
+     * first, because the audit log would record a rejected request that the user did not ask for.
+     */
+    public Optional<DescribeReplicaResponse> describeIfPermitted(Group group) {
+        return hasSecret() || hasClusterPermission(group)
+                ? CommandFailure.unless(CommandFailure::isRejected, () -> describe(group))
+                : Optional.empty();
+    }
+
+    private boolean hasClusterPermission(Group group) {
+        var caller = ask(group, stub -> stub.describeCaller(DescribeCallerRequest.getDefaultInstance()));
+        return caller.getSuperuser()
+                || caller.getGrantsList().stream()
+                        .anyMatch(grant -> grant.getResource().equals("cluster"));
     }
 
     /**

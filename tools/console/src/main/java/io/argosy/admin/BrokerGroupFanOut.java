@@ -278,7 +278,11 @@ public final class BrokerGroupFanOut {
     private static boolean isLeaderless(AdminClient admin, Group group) {
         // Ignore a failure to get the leader's ID. It is needed only for a warning, and the main request has already
         // succeeded.
-        return CommandFailure.unless(any -> true, () -> admin.describe(group).getLeaderId() == 0)
+        return CommandFailure.unless(
+                        any -> true,
+                        () -> admin.describeIfPermitted(group)
+                                .filter(replica -> replica.getLeaderId() == 0)
+                                .isPresent())
                 .orElse(false);
     }
 

@@ -1,6 +1,7 @@
 package io.argosy.admin;
 
 import io.argosy.client.ArgosyException;
+import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.name.ShellQuoting;
 
 /**
@@ -18,15 +19,31 @@ public final class MissingTopicErrors {
 
     private MissingTopicErrors() {}
 
-    /** Returns a helpful error for "topic not found", and any other failure unchanged. */
+    /** Returns a helpful error for a missing topic or namespace, and any other failure unchanged. */
     public static RuntimeException explain(ArgosyException failure, String topic, ClusterConnectionConfig access) {
+        String name = fullName(failure, topic, access);
+        if (!name.equals(Namespaces.join(access.namespace(), topic))
+                && failure.getMessage().contains("topic:" + topic)) {
+            return CommandFailure.rejected(
+                    "there is no namespace " + access.namespace() + ", so the request used the shared topic " + topic
+                            + "; check --namespace. " + failure.getMessage());
+        }
         if (failure.code() != TOPIC_NOT_FOUND) {
             return failure;
         }
         requireGroups(access);
-        return CommandFailure.missing("there is no topic " + topic
+        return CommandFailure.missing("there is no topic " + name
                 + "; list the topics with 'argosy topic list', or create it with 'argosy topic create "
-                + ShellQuoting.quoteLast(topic) + "'");
+                + ShellQuoting.quoteLast(name) + "'");
+    }
+
+    /**
+     * Returns the topic's name as the server's error gives it. Only the server knows whether the client's namespace is
+     * isolated, and therefore part of the name.
+     */
+    public static String fullName(ArgosyException failure, String topic, ClusterConnectionConfig access) {
+        String qualified = Namespaces.join(access.namespace(), topic);
+        return failure.getMessage().contains(qualified) ? qualified : topic;
     }
 
     /** Fails if no broker group is registered, because every topic appears to be missing then. */

@@ -91,7 +91,8 @@ final class UserAuthTransport implements AdminTransport {
         CommandFailure.rejectIf(
                 !isHere,
                 "a user's secret can be sent to " + address
-                        + " only over TLS: add --tls, or --tls-insecure if the broker has a self-signed certificate");
+                        + " only over TLS: add --tls-ca FILE for a private CA, as after 'argosy tls init', --tls for a"
+                        + " public CA, or --tls-insecure for a self-signed certificate");
     }
 
     @Override
@@ -112,7 +113,7 @@ final class UserAuthTransport implements AdminTransport {
                         "broker " + address + " cannot serve the request: " + AdminTransport.reason(status));
             default ->
                 CommandFailure.noResponse("broker " + address + " cannot be reached (" + AdminTransport.reason(status)
-                        + "); check that the broker is running. If it requires TLS, add --tls");
+                        + "); check that the broker is running. If it requires TLS, add --tls-ca FILE or --tls");
         };
     }
 

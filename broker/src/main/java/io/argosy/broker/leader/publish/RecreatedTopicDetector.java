@@ -52,7 +52,9 @@ final class RecreatedTopicDetector {
         if (since != null) {
             log.warn(
                     "a deleted topic was recreated because messages are still sent to it; stop the producers"
-                            + " first, or set topic.autoCreate=false topic={} deletedSecondsAgo={} queues={} retention={}",
+                            + " first, or set topic.autoCreate=false. If 'argosy topic list --deleted' shows the"
+                            + " topic, 'argosy topic undelete --replace' restores its messages"
+                            + " topic={} deletedSecondsAgo={} queues={} retention={}",
                     topic.name(),
                     (clock.millis() - since) / 1000,
                     topic.queueCount(),

@@ -88,7 +88,8 @@ public record CreationQuotas(
 
     static String queuesProblem(String user, long limit, String topic, int queueCount) {
         return "topic " + topic + " cannot have " + queueCount + " queues: user '" + user + "' would exceed its quota "
-                + Quota.QUEUES.text(limit) + "; use fewer queues, delete unused topics permanently, or ask an"
+                + Quota.QUEUES.text(limit) + ", which also counts deleted topics; use fewer queues, delete unused"
+                + " topics and purge them with 'argosy topic delete --deleted TOPIC', or ask an"
                 + " operator to run 'argosy user alter " + user + " --queues N'";
     }
 

@@ -142,7 +142,8 @@ final class AdminAuthInterceptors {
                         watched,
                         Status.PERMISSION_DENIED,
                         "this command was sent in plaintext, which exposes the credentials of user '" + identity.user()
-                                + "': add --tls, or --tls-insecure if the broker uses a self-signed certificate");
+                                + "': add --tls-ca FILE for a private CA, as after 'argosy tls init', --tls for a"
+                                + " public CA, or --tls-insecure for a self-signed certificate");
             }
             Context targeted = Context.current().withValue(TARGET_REPLICA, headers.get(ClientHeaders.TARGET_REPLICA));
             return Contexts.interceptCall(operator.in(targeted), watched, headers, next);

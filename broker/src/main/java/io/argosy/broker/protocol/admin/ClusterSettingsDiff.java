@@ -117,8 +117,8 @@ public final class ClusterSettingsDiff {
             changes.add("create user " + name);
         } else if (!before.get().getSecretsList().equals(after.getSecretsList())) {
             int more = after.getSecretsCount() - before.get().getSecretsCount();
-            changes.add((more > 0 ? "second secret" : more < 0 ? "end of the older secret" : "secrets") + " of user "
-                    + name);
+            String added = before.get().getSecretsCount() == 0 ? "first secret" : "second secret";
+            changes.add((more > 0 ? added : more < 0 ? "end of the older secret" : "secrets") + " of user " + name);
         }
         User from = before.orElse(User.getDefaultInstance());
         if (from.getSuperuser() != after.getSuperuser()) {

@@ -17,8 +17,9 @@ final class UserSecretEncryptor {
 
     private static final AdminStatus READABLE = AdminResponses.failedPrecondition(
             "a secret can be sent to this broker only over TLS. This secret was sent in plaintext"
-                    + " and may have been intercepted, so choose a different secret. Then add --tls, or"
-                    + " --tls-insecure if the broker uses a self-signed certificate");
+                    + " and may have been intercepted, so choose a different secret. Then add --tls-ca FILE for a"
+                    + " private CA, as after 'argosy tls init', --tls for a public CA, or"
+                    + " --tls-insecure for a self-signed certificate");
 
     private static final AdminStatus LOCKED = AdminResponses.failedPrecondition(
             "the servers cannot read the users' secrets, because the cluster secret was changed"

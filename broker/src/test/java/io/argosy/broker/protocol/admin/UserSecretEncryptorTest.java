@@ -42,7 +42,7 @@ class UserSecretEncryptorTest {
         SealSecretResponse answer = secrets.seal(REQUEST, operator(false));
 
         assertThat(answer.getStatus().getCode()).isEqualTo(AdminCode.ADMIN_CODE_FAILED_PRECONDITION);
-        assertThat(answer.getStatus().getMessage()).contains("--tls");
+        assertThat(answer.getStatus().getMessage()).contains("--tls-ca FILE", "--tls ", "--tls-insecure");
         assertThat(answer.getSealed()).isEqualTo(ByteString.EMPTY);
     }
 

@@ -98,10 +98,10 @@ final class ErrorExplanations {
             case 40402 -> "create it with 'argosy topic create <name>', or check the name";
             case 40403 -> "check the name of the consumer group";
             case 40100 -> "check access key and secret key";
-            // Brokers also use this "forbidden" code after their data has been moved to another cluster. The server's
-            // message then already says what to do.
+            // Brokers also use this "forbidden" code for quotas, and after their data has been moved to another
+            // cluster. The server's message then already says what to do.
             case 40300 ->
-                serverMessage.contains("connect to that cluster")
+                serverMessage.contains("connect to that cluster") || serverMessage.contains("its quota")
                         ? ""
                         : "ask an administrator for the permission on this topic or consumer group";
             case 40013 -> "the message's invisible duration has passed or it was redelivered; do not acknowledge it";

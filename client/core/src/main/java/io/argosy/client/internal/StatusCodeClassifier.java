@@ -42,7 +42,9 @@ public final class StatusCodeClassifier {
                 ? "code " + status.getCodeValue()
                 : status.getCode().name();
         StringBuilder text = new StringBuilder(what).append(" was rejected: ").append(name);
-        if (!status.getMessage().isEmpty() && !status.getMessage().equals(name)) {
+        if (status.getMessage().startsWith(name + ": ")) {
+            text.append(status.getMessage().substring(name.length()));
+        } else if (!status.getMessage().isEmpty() && !status.getMessage().equals(name)) {
             text.append(" (").append(status.getMessage()).append(')');
         }
         String remedy = ErrorExplanations.remedy(status.getCodeValue(), status.getMessage());

@@ -6,6 +6,7 @@ import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.query.ClusterQuery;
+import io.argosy.admin.query.DescribeCurrentUser;
 import io.argosy.admin.query.QueryResult;
 import io.argosy.cli.config.ConfigSchema.NamespaceEntry;
 import io.argosy.cli.config.ConfigSchema.UserEntry;
@@ -58,6 +59,13 @@ public record ExportConfig(List<String> sections) implements ClusterQuery.Admin<
         ObjectNode all = JsonDocuments.object();
         ConfigSchema.KEYS.forEach(all::putObject);
         if (ConfigSchema.needsClusterSettings(sections)) {
+            CommandFailure.rejectIf(
+                    !admin.hasSecret()
+                            && !new DescribeCurrentUser()
+                                    .run(admin, each)
+                                    .caller()
+                                    .getSuperuser(),
+                    "only superusers can export cluster settings, namespaces and users: run 'argosy export --sections topics,groups'");
             ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, each::say);
             editor.requireAll();
             addClusterSettings(editor.read().toBuilder(), all);

@@ -119,8 +119,7 @@ final class ExplainGroupCommand extends ClusterClientCommand implements Callable
      */
     private static List<HealthIssue> leaderIssues(AdminClient admin, Group where) {
         return UnreadRetentionIssues.of(
-                CommandFailure.unless(CommandFailure::isRejected, () -> admin.describe(where)).stream()
-                        .toList());
+                admin.describeIfPermitted(where).stream().toList());
     }
 
     private LagSample sample(AdminClient admin, List<Group> groups) {

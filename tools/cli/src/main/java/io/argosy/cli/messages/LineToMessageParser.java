@@ -39,7 +39,7 @@ interface LineToMessageParser {
         return false;
     }
 
-    /** Describes the content that {@link #read} has ignored so far, if any. */
+    /** Describes the content that {@link #read} has ignored or may have misread so far, if any. */
     default Optional<String> warning() {
         return Optional.empty();
     }
@@ -50,7 +50,29 @@ interface LineToMessageParser {
     }
 
     /** The default format, in which the whole line is the message body. */
-    LineToMessageParser PLAIN = Message::builder;
+    final class PlainFormat implements LineToMessageParser {
+
+        private static final List<byte[]> EXPORT_PREFIXES =
+                List.of("{\"kind\":\"Message\",".getBytes(UTF_8), "{\"kind\":\"DeadLetter\",".getBytes(UTF_8));
+
+        private boolean hasExportedLine;
+
+        @Override
+        public Message.Builder read(String topic, byte[] line) {
+            for (byte[] prefix : EXPORT_PREFIXES) {
+                hasExportedLine |= Arrays.mismatch(line, prefix) == prefix.length;
+            }
+            return Message.builder(topic, line);
+        }
+
+        @Override
+        public Optional<String> warning() {
+            return hasExportedLine
+                    ? Optional.of("the file contains exported messages, but each whole line was sent as a body."
+                            + " To import the original messages, use --format json")
+                    : Optional.empty();
+        }
+    }
 
     /**
      * Parses the value of {@code --format}.

@@ -157,7 +157,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
     private static final Duration DELAY_MAX = Duration.ofDays(366);
 
     private Optional<Instant> dueTime = Optional.empty();
-    private LineToMessageParser lineFormat = LineToMessageParser.PLAIN;
+    private LineToMessageParser lineFormat = new LineToMessageParser.PlainFormat();
 
     private long startNanos;
 
@@ -311,11 +311,11 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
 
     private int sendMany(BulkMessageSender.BodySource bodies) {
         BulkMessageSender sends = new BulkMessageSender(source.file != null, skipLines);
-        boolean isNew;
+        Optional<String> created;
         ProgressLine progress = new ProgressLine("messages acknowledged", common.progress());
         try (RetryingClusterClient client = common.client();
                 progress) {
-            isNew = SendMessage.isNewTopic(client, topic, common.timeout());
+            created = SendMessage.newTopic(client, topic, common.access());
             try (Producer producer = producer(client)) {
                 // On Ctrl-C, report the progress from a shutdown hook, because the sending thread may be blocked
                 // reading its input.
@@ -328,8 +328,8 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
                 }
             }
         }
-        if (isNew && sends.acknowledged() > 0) {
-            common.note("argosy: created topic " + topic);
+        if (sends.acknowledged() > 0) {
+            created.ifPresent(name -> SendMessage.reportCreation(name, common.access(), common::note));
         }
         if (sends.isStopped()) {
             return CliExitCodes.PARTIAL;

@@ -9,8 +9,6 @@ import picocli.CommandLine.Model.UsageMessageSpec;
 /** Formats tables for the width of the terminal. Without a terminal, each row is one line. */
 public final class TerminalTable {
 
-    private static final int UNLIMITED = 1_000_000;
-
     private TerminalTable() {}
 
     public static <T> String of(OutputFields<T> fields, List<T> items) {
@@ -22,6 +20,6 @@ public final class TerminalTable {
     }
 
     static int width() {
-        return new UsageMessageSpec().width(UNLIMITED).autoWidth(true).width();
+        return new UsageMessageSpec().width(TextTable.UNLIMITED).autoWidth(true).width();
     }
 }

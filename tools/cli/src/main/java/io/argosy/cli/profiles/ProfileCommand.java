@@ -13,8 +13,12 @@ import io.argosy.cli.connection.RootCommandOptions;
 import io.argosy.cli.output.OfflineCommand;
 import io.argosy.cli.output.OutputOptions;
 import io.argosy.cli.output.TerminalTable;
+import io.argosy.wire.tls.PemCodec;
+import io.argosy.wire.tls.PemFiles;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +62,7 @@ public final class ProfileCommand extends ParentCommand {
                 "--user and --user-secret-file must be used together");
         options.replaceAll(
                 (option, value) -> ConnectionProfile.FILES.contains(option) ? absolute(option, value) : value);
+        Optional.ofNullable(options.get("tls-ca")).map(Path::of).ifPresent(ProfileCommand::requireCertificates);
         try {
             around(common).requireProfiles().save(new ConnectionProfile(name, options, runsIn));
         } catch (IllegalArgumentException e) {
@@ -73,6 +78,14 @@ public final class ProfileCommand extends ParentCommand {
         Path file = Path.of(value);
         CommandFailure.usageIf(!Files.isRegularFile(file), "--" + option + " must name a file that exists");
         return file.toAbsolutePath().toString();
+    }
+
+    private static void requireCertificates(Path file) {
+        try {
+            var unused = PemCodec.certificates(file, PemFiles.text(file));
+        } catch (IOException | GeneralSecurityException e) {
+            throw CommandFailure.usage("--tls-ca: " + e.getMessage());
+        }
     }
 
     /** The base class of profile commands that take no connection options. */

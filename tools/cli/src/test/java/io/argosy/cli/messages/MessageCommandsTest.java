@@ -193,6 +193,11 @@ final class MessageCommandsTest {
         Run sent = succeed("produce", "returns-copy", "--format", "json", "-f", file(shown.out()));
 
         assertThat(shown.err() + sent.err()).isEqualToIgnoringNewLines("argosy: created topic returns-copy");
+        for (Run exported : List.of(shown, export("returns-copy"))) {
+            assertThat(succeed("produce", "returns-raw", "-f", file(exported.out()))
+                            .err())
+                    .contains("use --format json");
+        }
         assertThat(export("returns-copy").out())
                 .contains("\"keys\":[\"k\"]", "\"tag\":\"t\"", "\"p\":\"a=b\"", "\"body\":\"x\"");
     }

@@ -196,6 +196,15 @@ final class TerminalTableTest {
     }
 
     @Test
+    void withoutATerminalALongTextWidensOnlyItsOwnRow() {
+        String text = "x".repeat(900);
+
+        assertThat(TerminalTable.of(LAYOUT, List.of(List.of(text, "b", "1"), List.of("a", "b", "2")))
+                        .lines())
+                .containsExactly("CLIENT  GROUP  LAG", text + "  b        1", "a       b        2");
+    }
+
+    @Test
     void wideCharactersCountTwice() {
         String table =
                 TerminalTable.of(LAYOUT, List.of(List.of("注文サービス", "請求", "1"), List.of("orders", "billing", "2")));

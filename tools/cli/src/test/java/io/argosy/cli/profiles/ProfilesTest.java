@@ -86,6 +86,9 @@ final class ProfilesTest {
 
         assertThat(run("profile", "create", "prod", "--tls-ca", ca).err()).contains("argosy profile alter prod");
         assertThat(run("profile", "alter", "prod", "--tls-ca", ca).err()).contains("removed --tls-insecure");
+        assertThat(run("profile", "alter", "prod", "--tls-ca", home + "/authority.key")
+                        .err())
+                .contains("there is no certificate in");
         assertThat(run("profile", "alter", "prod", "--user", "bob").err()).contains("must be used together");
         assertThat(run("profile", "alter", "typo", "--tls").code()).isNotZero();
 

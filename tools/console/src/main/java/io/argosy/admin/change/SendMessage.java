@@ -10,16 +10,21 @@ import io.argosy.admin.MissingTopicErrors;
 import io.argosy.admin.RetryingClusterClient;
 import io.argosy.admin.TopicBrowser;
 import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.query.DeletedResource;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.Compression;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.client.SendReceipt;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Sends one message, and waits until a majority of the replicas has stored it. */
 public record SendMessage(Message message, Compression compression) implements ClusterChange {
+
+    /** Short, because a machine that sends messages may be unable to reach the admin ports. */
+    private static final Duration DELETED_CHECK_TIMEOUT = Duration.ofSeconds(3);
 
     @Override
     public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
@@ -30,16 +35,14 @@ public record SendMessage(Message message, Compression compression) implements C
     public ChangeResult send(ClusterConnectionConfig cluster, Consumer<String> say) {
         String topic = message.topic();
         try (RetryingClusterClient client = cluster.client()) {
-            boolean isNew = isNewTopic(client, topic, cluster.timeout());
+            Optional<String> created = newTopic(client, topic, cluster);
             SendReceipt receipt;
             try (Producer producer = client.producer().compression(compression).build()) {
                 receipt = producer.send(message);
             } catch (ArgosyException e) {
                 throw explained(e, topic, cluster);
             }
-            if (isNew) {
-                say.accept("argosy: created topic " + topic);
-            }
+            created.ifPresent(name -> reportCreation(name, cluster, say));
             ObjectNode body = JsonDocuments.object()
                     .put("messageId", receipt.messageId())
                     .put("topic", topic)
@@ -72,19 +75,37 @@ public record SendMessage(Message message, Compression compression) implements C
     }
 
     /**
-     * Returns whether the topic does not exist yet, so that the send will auto-create it. The user is told about that,
-     * because the name may be mistyped.
+     * Returns the topic's full name if it does not exist yet, so that the send will auto-create it. The user is told
+     * about that, because the name may be mistyped.
      */
-    public static boolean isNewTopic(RetryingClusterClient client, String topic, Duration timeout) {
+    public static Optional<String> newTopic(
+            RetryingClusterClient client, String topic, ClusterConnectionConfig cluster) {
         try {
             long unused = client.ask(
-                    timeout.dividedBy(2),
+                    cluster.timeout().dividedBy(2),
                     asked -> TopicBrowser.firstOffset(asked, asked.queues(topic).get(0)));
-            return false;
+            return Optional.empty();
         } catch (ArgosyException e) {
-            return e.code() == MissingTopicErrors.TOPIC_NOT_FOUND; // The send will report any other error.
+            // The send will report any other error.
+            return e.code() == MissingTopicErrors.TOPIC_NOT_FOUND
+                    ? Optional.of(MissingTopicErrors.fullName(e, topic, cluster))
+                    : Optional.empty();
         } catch (CommandFailure noAnswer) {
-            return false; // The send will report the unreachable cluster.
+            return Optional.empty(); // The send will report the unreachable cluster.
+        }
+    }
+
+    /** Reports an auto-created topic. With admin credentials, also warns if a deleted topic has the same name. */
+    public static void reportCreation(String topic, ClusterConnectionConfig cluster, Consumer<String> say) {
+        say.accept("argosy: created topic " + topic);
+        if (cluster.isOperator()) {
+            try (AdminClient admin = AdminClient.open(cluster.unattended(), DELETED_CHECK_TIMEOUT)) {
+                DeletedResource.Kind.TOPIC
+                        .recreationWarnings(admin, admin.groups(), topic)
+                        .forEach(say);
+            } catch (CommandFailure | ArgosyException e) {
+                say.accept("argosy: cannot check for a deleted topic with that name: " + e.getMessage());
+            }
         }
     }
 

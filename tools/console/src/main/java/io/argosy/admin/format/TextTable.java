@@ -14,6 +14,12 @@ import java.util.regex.Pattern;
  */
 public final class TextTable {
 
+    /** The maximum width for output that does not go to a terminal. Each row is then one line. */
+    public static final int UNLIMITED = 1_000_000;
+
+    /** With {@link #UNLIMITED} width, a longer text shifts the rest of its own row instead of widening all rows. */
+    private static final int ALIGNED_TEXT_MAX = 100;
+
     private static final String GAP = "  ";
     /** The minimum width to which a text column shrinks on a narrow terminal. */
     private static final int TEXT_COLUMNS_MIN = 20;
@@ -55,7 +61,9 @@ public final class TextTable {
             boolean empty = true;
             for (List<String> row : rows) {
                 String cell = row.get(i);
-                width = Math.max(width, width(cell));
+                if (columnsMax != UNLIMITED || !heading.look().text() || width(cell) <= ALIGNED_TEXT_MAX) {
+                    width = Math.max(width, width(cell));
+                }
                 number &= NUMBER.matcher(cell).matches();
                 empty &= cell.isEmpty();
             }
@@ -126,7 +134,7 @@ public final class TextTable {
         List<List<String>> cells = new ArrayList<>();
         int lines = 1;
         for (Column column : columns) {
-            List<String> cell = wrap(row.get(column.index), column.width);
+            List<String> cell = wrap(row.get(column.index), columnsMax == UNLIMITED ? UNLIMITED : column.width);
             cells.add(cell);
             lines = Math.max(lines, cell.size());
         }
@@ -134,7 +142,7 @@ public final class TextTable {
             StringBuilder line = new StringBuilder();
             for (int i = 0; i < cells.size(); i++) {
                 String part = at < cells.get(i).size() ? cells.get(i).get(at) : "";
-                String space = " ".repeat(columns.get(i).width - width(part));
+                String space = " ".repeat(Math.max(0, columns.get(i).width - width(part)));
                 line.append(columns.get(i).number ? space + part : part + space).append(GAP);
             }
             text.append(line.toString().stripTrailing()).append(System.lineSeparator());
