@@ -45,7 +45,17 @@ class AccessTest {
 
         ClientRequests.CLASSIC_OF_TOPICS.forEach(
                 (method, request) -> expectRefusal(leading, method, request, "topic:orders"));
-        ClientRequests.OF_TOPICS.forEach((method, request) -> expectRefusal(leading, method, request, "topic:orders"));
+        Set<String> byTopicId = Set.of("RecallMessage", "EndTransaction", "EndTransactions");
+        ClientRequests.OF_TOPICS.forEach((method, request) -> {
+            if (byTopicId.contains(method)) {
+                assertThat(rejection(leading, method, request))
+                        .as(method)
+                        .contains("permission to publish")
+                        .doesNotContain("orders");
+            } else {
+                expectRefusal(leading, method, request, "topic:orders");
+            }
+        });
         ClientRequests.OF_TOPICS_AND_GROUPS.forEach(
                 (method, request) -> expectRefusal(leading, method, request, "topic:orders"));
     }

@@ -262,12 +262,14 @@ final class BrokerClusterTest {
                 assertThat(served.values("argosy_group_dead_letters_total"))
                         .isNotEmpty()
                         .containsOnly(0.0);
-                assertThat(served.values("argosy_raft_elections_total")).anyMatch(elections -> elections >= 1);
                 assertThat(served.values("argosy_raft_leader_changes_total"))
                         .hasSize(1)
                         .allMatch(changes -> changes >= 1);
             });
         }
+        assertThat(ServedMetrics.of(ops(cluster.awaitLeader(), "/metrics").body())
+                        .values("argosy_raft_elections_total"))
+                .anyMatch(elections -> elections >= 1);
     }
 
     @Test

@@ -651,11 +651,11 @@ class RpcAuthorizationMatrixTest {
             }
         }
         assertThat(wrong).isEmpty();
-        // At each of the two replicas; the topic is still there.
+        // At each of the two replicas. DeleteTopic was not called, and CheckChanges changes nothing.
         long managed = rows.values().stream()
                         .filter(row -> row.needs == Needs.TO_MANAGE)
                         .count()
-                - 1;
+                - 2;
         await().untilAsserted(() -> assertThat(changesOf(Who.MANAGER))
                 .hasSize((int) (2 * managed))
                 .allMatch(change -> change.hasOutcome()
