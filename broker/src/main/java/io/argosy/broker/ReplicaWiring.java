@@ -92,6 +92,7 @@ final class ReplicaWiring {
         stops = new ReplicaStopReasonExchange(ground.clock);
         clientLimits = ClientLimits.ofProcess(CONNECTION_BYTES, config.connectionsPerAddress());
         clientLimits.describeTo(metrics::gauge);
+        clientLimits.onRejectedSend(metrics::countRejection);
         ground.clientTls.describeTo(metrics::gauge, ground.clock);
         ground.credentials.describeTo(metrics::gauge);
         metrics.workingMemory(workingMemory);

@@ -184,13 +184,13 @@ public final class BrokerMetrics {
                 Tags.of("method", method));
     }
 
-    private void countRejection(String method, String reason) {
+    public void countRejection(String method, String reason) {
         rejections(method, reason).increment();
     }
 
     private Counter rejections(String method, String reason) {
         return Counter.builder("argosy.refused")
-                .description("Requests that did not succeed (leader only)")
+                .description("Requests that did not succeed. Followers count only sends")
                 .tag("method", method)
                 .tag("reason", reason)
                 .register(registry);

@@ -283,6 +283,8 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                 // Check the client's identity again, because followers of older versions forward unauthenticated calls.
                 Optional<BrokerError> nonMember = parts.rights().identityError(identity);
                 if (nonMember.isPresent()) {
+                    limits.countIfSend(
+                            request.getMethod(), nonMember.get().code().name());
                     sink.reject(nonMember.get());
                     return;
                 }
@@ -291,6 +293,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                 }
             }
             if (sink.requestBytes == 0) {
+                limits.countIfSend(request.getMethod(), Code.TOO_MANY_REQUESTS.name());
                 sink.refuse(
                         Code.TOO_MANY_REQUESTS,
                         "the leader's memory for client requests is exhausted, nothing was done; try again");
@@ -310,6 +313,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                 called.handler().handle(context, request.getRequest(), sink);
             } catch (RuntimeException e) {
                 log.error("leader request failed method={} clientId={}", request.getMethod(), caller.getClientId(), e);
+                limits.countIfSend(request.getMethod(), Code.INTERNAL_ERROR.name());
                 sink.refuse(Code.INTERNAL_ERROR, "see the server's log");
             }
         }

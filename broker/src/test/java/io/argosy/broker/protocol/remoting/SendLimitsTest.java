@@ -35,6 +35,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -134,7 +135,10 @@ class SendLimitsTest {
                 tenant.call(SEND, COMPRESSED, corrupt);
             }
 
+            List<String> counted = new CopyOnWriteArrayList<>();
+            door.limits.onRejectedSend((method, reason) -> counted.add(method + " " + reason));
             assertThat(sameUser.call(SEND, COMPRESSED, large).code()).isEqualTo(RemotingResponseCode.UNAVAILABLE);
+            assertThat(counted).containsExactly("SendMessage TOO_MANY_REQUESTS");
             assertThat(sameUser.call(SEND, BATCH, batchOf(1_000)).remark()).contains("128 MiB per second");
             assertThat(leader.messages).isEmpty();
             assertThat(sameUser.call(SEND, COMPRESSED, compressedZeros(60_000)).code())

@@ -2,6 +2,7 @@ package io.argosy.server.listener;
 
 import io.argosy.wire.grpc.GaugeRegistry;
 import io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent;
+import java.util.function.BiConsumer;
 
 /**
  * The process-wide resource limits for clients: request memory, memory for unread responses, and connections. All
@@ -38,6 +39,7 @@ public final class ClientLimits {
     private final IncompleteRequestLimiter callsOnProbation = new IncompleteRequestLimiter();
     private final ConnectionLimit connections;
     private final PerAddressConnectionLimit addresses;
+    private volatile BiConsumer<String, String> rejectedSends = (method, reason) -> {};
 
     private ClientLimits(
             long requestBytesMax,
@@ -164,6 +166,18 @@ public final class ClientLimits {
      */
     public void enforce() {
         connections.enforce();
+    }
+
+    /** Sets the counter that receives the method and the reason from {@link #countIfSend}. */
+    public void onRejectedSend(BiConsumer<String, String> counter) {
+        rejectedSends = counter;
+    }
+
+    /** Counts a send that was rejected outside the leader's handler, which counts only its own rejections. */
+    public void countIfSend(String method, String reason) {
+        if (method.equals("SendMessage") || method.equals("SendTogether")) {
+            rejectedSends.accept(method, reason);
+        }
     }
 
     public void describeTo(GaugeRegistry gauges) {

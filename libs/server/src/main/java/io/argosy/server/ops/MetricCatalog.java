@@ -160,7 +160,7 @@ public final class MetricCatalog {
                     "method"),
             counter(
                     "argosy_refused_total",
-                    "Requests that did not succeed (leader only). The series for TOO_MANY_REQUESTS,"
+                    "Requests that did not succeed. Followers count only sends. The series for TOO_MANY_REQUESTS,"
                             + " HA_NOT_AVAILABLE and INTERNAL_ERROR start at 0; other reasons appear when they first"
                             + " occur",
                     "method",

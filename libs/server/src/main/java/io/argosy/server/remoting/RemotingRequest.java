@@ -83,6 +83,9 @@ public final class RemotingRequest {
      */
     private volatile Consumer<String> denial = why -> respond(RemotingResponseCode.NO_PERMISSION, why);
 
+    /** Whether an in-process gRPC call has responded. The metrics have then counted its rejection already. */
+    private volatile boolean callResponded;
+
     private volatile boolean cancelled;
     private volatile Runnable cancellation = () -> {};
 
@@ -207,6 +210,10 @@ public final class RemotingRequest {
     public void respond(int code, String why, Map<String, String> fields, ByteString body) {
         if (!answered.compareAndSet(false, true)) {
             return;
+        }
+        if (code != SUCCESS && !callResponded && RequestCode.isSend(frame)) {
+            String reason = RemotingResponseCode.toStatusCode(code).name();
+            connection.client().limits().countIfSend("SendMessage", reason);
         }
         if (RequestCode.GET_COMMITTED_OFFSET.matches(frame) && code != SUCCESS && code != NOT_FOUND) {
             // The lookup of a committed offset has failed, but do not send an error code. RocketMQ clients up to 4.9.8
@@ -347,6 +354,7 @@ public final class RemotingRequest {
             @Override
             public void end(io.grpc.Status status) {
                 connection.calls.remove(call[0]);
+                callResponded = status.getCode() != io.grpc.Status.Code.DEADLINE_EXCEEDED;
                 String why = String.valueOf(status.getDescription());
                 switch (status.getCode()) {
                     case OK -> {

@@ -1,5 +1,6 @@
 package io.argosy.server.remoting;
 
+import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Status;
 import io.argosy.wire.access.Quota;
 
@@ -60,6 +61,17 @@ public final class RemotingResponseCode {
      */
     static int forProducer(int code, String reason) {
         return code == BUSY && !reason.contains(Quota.USED_UP) ? UNAVAILABLE : code;
+    }
+
+    /** Returns the gRPC protocol's equivalent of an error code, under which the metrics count the error. */
+    static Code toStatusCode(int code) {
+        return switch (code) {
+            case BUSY -> Code.TOO_MANY_REQUESTS;
+            case NO_PERMISSION -> Code.FORBIDDEN;
+            case NO_TOPIC -> Code.TOPIC_NOT_FOUND;
+            case ERROR, UNAVAILABLE -> Code.HA_NOT_AVAILABLE;
+            default -> Code.BAD_REQUEST;
+        };
     }
 
     public static int of(Status status) {

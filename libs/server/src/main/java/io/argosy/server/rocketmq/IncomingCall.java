@@ -378,6 +378,7 @@ public final class IncomingCall implements RequestSizeListener {
 
     /** Like {@link #reject(Code, String)}, with a prepared status. */
     public void respond(Status status) {
+        countRejection(status.getCode().name());
         for (ByteString response : method.errorResponse(status, request, now())) {
             next(response);
         }
@@ -392,7 +393,14 @@ public final class IncomingCall implements RequestSizeListener {
      * Fails the call with a gRPC error. Use this only if the client must reconnect or no RocketMQ status can be sent.
      */
     public void fail(io.grpc.Status status) {
+        countRejection(status.getCode().name());
         end(status);
+    }
+
+    private void countRejection(String reason) {
+        if (!hasEnded()) {
+            connection.limits().countIfSend(method.bareName(), reason);
+        }
     }
 
     /** Returns whether another response can be sent without being buffered in memory. */

@@ -45,6 +45,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -200,6 +201,8 @@ final class ClientResourceLimitsTest {
 
     @Test
     void largeRequestThatFindsNoMemoryIsRefusedBeforeItsClientGivesUpAndSmallOnesPass() throws Exception {
+        List<String> counted = new CopyOnWriteArrayList<>();
+        limits.onRejectedSend((method, reason) -> counted.add(method + " " + reason));
         limits.requests().forceTake(BUDGET_BYTES * 3 / 4);
 
         Future<SendMessageResponse> large = send(channel(), BODY_BYTES, 8);
@@ -207,6 +210,7 @@ final class ClientResourceLimitsTest {
 
         answerNext(small);
         assertThat(large.get(60, TimeUnit.SECONDS).getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(counted).containsExactly("SendMessage TOO_MANY_REQUESTS");
         assertThat(limits.requests().taken()).isEqualTo(BUDGET_BYTES * 3 / 4);
     }
 

@@ -1,0 +1,138 @@
+package io.argosy.chaos.soak;
+
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Checks the history of one topic, whose messages are numbered from 0. It stores one bit for each message that is still
+ * to be consumed, so its memory does not grow with the length of the run. Thread-safe.
+ */
+final class MessageTracker {
+
+    private static final int PAGE_BITS = 4096;
+
+    private final String topic;
+    private final boolean hasConsumer;
+    private final long[] highestByKey;
+    private final Map<Long, BitSet> unconsumed = new HashMap<>();
+    private final Map<String, Anomaly> anomalies = new TreeMap<>();
+    private long sent;
+    private long acknowledged;
+    private long failed;
+    private long consumed;
+    private long duplicates;
+
+    private record Anomaly(long count, String first) {}
+
+    /** @param orderKeys messages whose numbers are equal modulo this value must arrive in order; 0 for no order */
+    MessageTracker(String topic, int orderKeys, boolean hasConsumer) {
+        this.topic = topic;
+        this.hasConsumer = hasConsumer;
+        this.highestByKey = new long[orderKeys];
+    }
+
+    String topic() {
+        return topic;
+    }
+
+    /** Returns the number of the next message. Call this before sending the message. */
+    synchronized long beginSend() {
+        if (hasConsumer) {
+            unconsumed.computeIfAbsent(sent / PAGE_BITS, page -> new BitSet()).set((int) (sent % PAGE_BITS));
+        }
+        return sent++;
+    }
+
+    /** Reverts the last {@link #beginSend}, whose message was never sent. */
+    synchronized void cancelSend() {
+        remove(--sent);
+    }
+
+    synchronized void acknowledged() {
+        acknowledged++;
+    }
+
+    /** Records an acknowledgement for a topic with one queue per order key, where the number determines the offset. */
+    synchronized void acknowledged(long number, long offset) {
+        acknowledged++;
+        if (failed == 0 && offset != number / highestByKey.length) {
+            report("stored at a wrong offset", number);
+        }
+    }
+
+    /** Records a failed send. If the message is delivered anyway, it counts as a duplicate. */
+    synchronized void failed(long number, Exception cause) {
+        failed++;
+        remove(number);
+        report("failed sends", cause);
+    }
+
+    /** @param number the message's number, or a negative value if its body is corrupt */
+    synchronized void consumed(long number) {
+        if (number < 0 || number >= sent) {
+            report("corrupt or never sent", number);
+        } else if (!remove(number)) {
+            duplicates++;
+        } else {
+            consumed++;
+            if (highestByKey.length > 0) {
+                int key = (int) (number % highestByKey.length);
+                if (number < highestByKey[key]) {
+                    report("out of order", number);
+                }
+                highestByKey[key] = Math.max(highestByKey[key], number);
+            }
+        }
+    }
+
+    private boolean remove(long number) {
+        BitSet page = unconsumed.get(number / PAGE_BITS);
+        int bit = (int) (number % PAGE_BITS);
+        if (page == null || !page.get(bit)) {
+            return false;
+        }
+        page.clear(bit);
+        if (page.isEmpty()) {
+            unconsumed.remove(number / PAGE_BITS);
+        }
+        return true;
+    }
+
+    /** Counts a violation, and keeps the first example of each kind. */
+    synchronized void report(String kind, Object example) {
+        anomalies.merge(kind, new Anomaly(1, example.toString()), (old, next) -> new Anomaly(old.count + 1, old.first));
+    }
+
+    /** Returns the number of consumed messages, or of acknowledged messages if the topic has no consumer. */
+    synchronized long progress() {
+        return hasConsumer ? consumed : acknowledged;
+    }
+
+    synchronized long backlog() {
+        return unconsumed.values().stream().mapToLong(BitSet::cardinality).sum();
+    }
+
+    synchronized boolean isComplete() {
+        return acknowledged + failed == sent && unconsumed.isEmpty();
+    }
+
+    /** Returns the violations. Call this after the consumer has had time to catch up. */
+    synchronized List<String> violations() {
+        List<String> found = new ArrayList<>();
+        anomalies.forEach((kind, each) -> found.add(topic + ": " + each.count + " " + kind + ", first: " + each.first));
+        if (!isComplete()) {
+            found.add(
+                    topic + ": " + backlog() + " not consumed, " + (sent - acknowledged - failed) + " still in flight");
+        }
+        return found;
+    }
+
+    @Override
+    public synchronized String toString() {
+        return topic + ": " + acknowledged + " acknowledged, " + consumed + " consumed, " + duplicates + " duplicates";
+    }
+}

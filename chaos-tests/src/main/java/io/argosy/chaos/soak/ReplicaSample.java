@@ -1,0 +1,38 @@
+package io.argosy.chaos.soak;
+
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/**
+ * The state of one replica at the end of an interval.
+ *
+ * @param metrics the value of each series, by its name and labels
+ * @param anonymousMib the anonymous resident memory, which excludes the page cache; 0 if the process has exited
+ * @param heapMib the lowest heap use after a collection, in the latest interval that had a collection
+ * @param peakHeapMib the highest heap use since the process started
+ * @param pauseMillis the longest JVM pause in the interval, including the time to reach the safepoint
+ */
+record ReplicaSample(
+        Map<String, Double> metrics, double anonymousMib, double heapMib, double peakHeapMib, double pauseMillis) {
+
+    private static final Pattern REJECTED_SENDS = Pattern.compile("argosy_refused_total.*method=\"(Produce|\\w*Send)");
+
+    double metric(String series) {
+        return Objects.requireNonNull(metrics.get(series), () -> "the broker does not export " + series);
+    }
+
+    /** Returns the series that begin with the pattern and are above 0. */
+    Map<String, Double> positive(Pattern series) {
+        Map<String, Double> found = new TreeMap<>(metrics);
+        found.entrySet()
+                .removeIf(each ->
+                        each.getValue() <= 0 || !series.matcher(each.getKey()).lookingAt());
+        return found;
+    }
+
+    Map<String, Double> rejectedSends() {
+        return positive(REJECTED_SENDS);
+    }
+}

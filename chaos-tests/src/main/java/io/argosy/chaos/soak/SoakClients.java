@@ -1,0 +1,262 @@
+package io.argosy.chaos.soak;
+
+import io.argosy.chaos.ClassicProgramCommand;
+import io.argosy.chaos.PollingWaiter;
+import io.argosy.chaos.ProcessCluster;
+import io.argosy.chaos.RocketMqClientFactory;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.ConsumeResult;
+import io.argosy.client.Message;
+import io.argosy.client.Producer;
+import io.argosy.client.PullConsumer;
+import io.argosy.client.SendListener;
+import io.argosy.client.SendReceipt;
+import io.argosy.wire.grpc.DaemonThreads;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import org.HdrHistogram.Histogram;
+import org.HdrHistogram.Recorder;
+import org.apache.rocketmq.client.apis.ClientException;
+
+/** The producers and consumers of a soak test. Each pair has its own topic, and a consumer group of the same name. */
+final class SoakClients {
+
+    private static final int BODY_BYTES = 1024;
+
+    /** The number of ordering keys in the ordered load of {@code ClassicProgram}. The gRPC producer uses as many. */
+    private static final int ORDER_KEYS = 4;
+
+    /** The pause between two sends of the low-rate producers. */
+    private static final int PAUSE_MILLIS = 25;
+
+    private final ProcessCluster cluster;
+    private final ArgosyClient client;
+    private final byte[] template = new byte[BODY_BYTES];
+    private final List<MessageTracker> trackers = new ArrayList<>();
+    private final List<Thread> senders = new ArrayList<>();
+    private final Deque<AutoCloseable> resources = new ArrayDeque<>();
+    private final Recorder latencyMicros = new Recorder(2);
+    private volatile boolean sending = true;
+    private volatile boolean closed;
+
+    private interface Step {
+        void run() throws Exception;
+    }
+
+    private interface Send {
+        void send(long number) throws Exception;
+    }
+
+    SoakClients(ProcessCluster cluster) {
+        this.cluster = cluster;
+        client = ProcessCluster.client(cluster.endpoints()).build();
+        resources.push(client);
+        new Random(1).nextBytes(template);
+    }
+
+    List<MessageTracker> trackers() {
+        return trackers;
+    }
+
+    /** Returns the latencies of the main topic's sends that were acknowledged since the last call. */
+    Histogram takeLatencyMicros() {
+        return latencyMicros.getIntervalHistogram();
+    }
+
+    void startArgosy() {
+        MessageTracker tracker = createTopic(new MessageTracker("argosy", 0, true), ORDER_KEYS, "normal");
+        String topic = tracker.topic();
+        resources.push(client.pushConsumer(topic)
+                .subscribe(topic)
+                .listener(message -> {
+                    tracker.consumed(numberOf(message.bodyBuffer()));
+                    return ConsumeResult.SUCCESS;
+                })
+                .build());
+        Producer producer = client.producer().build();
+        sendSequentially(tracker, number -> producer.send(Message.of(topic, body(number))));
+    }
+
+    void startGrpc() throws ClientException {
+        MessageTracker tracker = createTopic(new MessageTracker("grpc", ORDER_KEYS, true), ORDER_KEYS, "fifo");
+        String topic = tracker.topic();
+        var factory = new RocketMqClientFactory(cluster.endpoints(), false, Duration.ofSeconds(30));
+        // This consumer ends with the process, because closing it waits for its long polls.
+        factory.pushConsumer(topic, topic, message -> {
+            tracker.consumed(numberOf(message.getBody()));
+            return org.apache.rocketmq.client.apis.consumer.ConsumeResult.SUCCESS;
+        });
+        var producer = factory.producer(topic);
+        sendSequentially(
+                tracker,
+                number ->
+                        producer.send(RocketMqClientFactory.message(topic, "key" + number % ORDER_KEYS, body(number))));
+    }
+
+    /** Starts the remoting client in its own small JVM, because its libraries conflict with those of this process. */
+    void startRemoting(Path home) throws IOException {
+        MessageTracker tracker = createTopic(new MessageTracker("remoting", ORDER_KEYS, true), ORDER_KEYS, "normal");
+        Process process = ClassicProgramCommand.of(
+                        home, cluster.folder(), cluster.endpoints(), "-Dpause=" + PAUSE_MILLIS)
+                .redirectError(
+                        cluster.folder().resolve("logs/remoting-client.log").toFile())
+                .start();
+        resources.push(process::destroyForcibly);
+        PrintWriter commands = new PrintWriter(process.outputWriter(StandardCharsets.UTF_8), true);
+        commands.println("orderly\tremoting\tremoting\nload\tordered\tremoting\tremoting");
+        BufferedReader output = process.inputReader(StandardCharsets.UTF_8);
+        // The program begins each send after the previous acknowledgement, and retries a failed send.
+        tracker.beginSend();
+        AtomicBoolean stopRequested = new AtomicBoolean();
+        repeat(tracker, () -> !closed, () -> {
+            String line = Objects.requireNonNull(output.readLine(), "the remoting client has exited");
+            String[] words = line.split("\t", -1);
+            switch (words[0]) {
+                case "> acked" -> {
+                    tracker.beginSend();
+                    tracker.acknowledged();
+                }
+                case "> stopped" -> tracker.cancelSend();
+                case "> got" -> tracker.consumed(Long.parseLong(words[2].substring("key0-".length())));
+                case "> refused", "> failed" -> tracker.report("client errors", line);
+                default -> {}
+            }
+            if (!sending && !stopRequested.getAndSet(true)) {
+                commands.println("stop");
+            }
+        });
+    }
+
+    /** Starts the main load, whose rate rises linearly during the first {@code rampSeconds}. */
+    void startMain(int queues, int rate, double rampSeconds, boolean unread) {
+        MessageTracker tracker = createTopic(new MessageTracker("main", queues, !unread), queues, "normal");
+        if (!unread) {
+            startPullConsumer(tracker);
+        }
+        Producer producer = client.producer()
+                .linger(Duration.ofMillis(5))
+                .buffer(64 << 20, Duration.ofSeconds(30))
+                .build();
+        long startNanos = System.nanoTime();
+        senders.add(repeat(tracker, () -> sending, () -> {
+            long number = tracker.beginSend();
+            double atFullRate = (double) number / rate;
+            double dueSeconds = atFullRate < rampSeconds / 2
+                    ? Math.sqrt(2 * rampSeconds * atFullRate)
+                    : atFullRate + rampSeconds / 2;
+            long dueNanos = startNanos + (long) (dueSeconds * 1e9);
+            while (System.nanoTime() - dueNanos < 0) {
+                PollingWaiter.pause(1);
+            }
+            Message message = Message.builder(tracker.topic(), body(number))
+                    .queueIndex((int) (number % queues))
+                    .build();
+            producer.sendAsync(message, new SendListener() {
+                @Override
+                public void stored(SendReceipt receipt) {
+                    // Measuring from the scheduled time includes the time for which the producer was blocked.
+                    latencyMicros.recordValue((System.nanoTime() - dueNanos) / 1000);
+                    tracker.acknowledged(number, receipt.queueOffset());
+                }
+
+                @Override
+                public void failed(ArgosyException failure) {
+                    tracker.failed(number, failure);
+                }
+            });
+        }));
+    }
+
+    private void startPullConsumer(MessageTracker tracker) {
+        PullConsumer consumer = client.pullConsumer(tracker.topic()).build();
+        consumer.assignTopic(tracker.topic());
+        repeat(tracker, () -> !closed, () -> {
+            long commitNanos = System.nanoTime() + Duration.ofSeconds(1).toNanos();
+            while (System.nanoTime() - commitNanos < 0) {
+                consumer.poll(Duration.ofMillis(200)).forEach(each -> tracker.consumed(numberOf(each.bodyBuffer())));
+            }
+            consumer.commit();
+        });
+    }
+
+    private MessageTracker createTopic(MessageTracker tracker, int queues, String type) {
+        cluster.argosy("topic", "create", tracker.topic(), "--queues=" + queues, "--type=" + type);
+        trackers.add(tracker);
+        return tracker;
+    }
+
+    private void sendSequentially(MessageTracker tracker, Send send) {
+        senders.add(repeat(tracker, () -> sending, () -> {
+            long number = tracker.beginSend();
+            try {
+                send.send(number);
+                tracker.acknowledged();
+            } catch (ArgosyException | ClientException e) {
+                tracker.failed(number, e);
+            }
+            PollingWaiter.pause(PAUSE_MILLIS);
+        }));
+    }
+
+    /** Repeats a step on a new thread while the condition holds. An exception is a violation. */
+    private static Thread repeat(MessageTracker tracker, BooleanSupplier condition, Step step) {
+        Thread thread = DaemonThreads.named("soak-" + tracker.topic()).newThread(() -> {
+            while (condition.getAsBoolean()) {
+                try {
+                    step.run();
+                } catch (Exception e) {
+                    tracker.report("client errors", e);
+                    PollingWaiter.pause(PAUSE_MILLIS);
+                }
+            }
+        });
+        thread.start();
+        return thread;
+    }
+
+    private byte[] body(long number) {
+        return ByteBuffer.wrap(template.clone()).putLong(number).array();
+    }
+
+    /** Returns the number in a message body, or -1 if the body is corrupt. */
+    private long numberOf(ByteBuffer body) {
+        if (body.remaining() != BODY_BYTES) {
+            return -1;
+        }
+        ByteBuffer rest = body.slice();
+        long number = rest.getLong();
+        return rest.equals(ByteBuffer.wrap(template).position(Long.BYTES)) ? number : -1;
+    }
+
+    /** Stops sending, gives the consumers a minute to catch up, and returns the violations of all topics. */
+    List<String> finish() {
+        sending = false;
+        PollingWaiter.waitUntil(
+                Duration.ofMinutes(1),
+                () -> senders.stream().noneMatch(Thread::isAlive)
+                        && trackers.stream().allMatch(MessageTracker::isComplete));
+        return trackers.stream().flatMap(each -> each.violations().stream()).toList();
+    }
+
+    void close() throws Exception {
+        sending = false;
+        closed = true;
+        for (AutoCloseable resource : resources) {
+            resource.close();
+        }
+    }
+}

@@ -1,0 +1,150 @@
+package io.argosy.chaos.soak;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.ToDoubleFunction;
+import java.util.regex.Pattern;
+import java.util.stream.DoubleStream;
+import java.util.stream.IntStream;
+
+/** Decides from the samples whether the cluster stayed healthy. The first sample precedes the main load. */
+record SoakRules(int warmUpSeconds, int rate, int trimsMin) {
+
+    private static final double RATE_FRACTION_MIN = 0.98;
+    private static final int BACKUP_LAG_SECONDS_MAX = 30;
+    private static final int BACKUP_ARCHIVING = 2;
+    private static final Pattern ROLE_CHANGES = Pattern.compile("argosy_raft_(step_downs|elections)_total");
+
+    /** Returns the samples of the intervals that began after the warm-up. */
+    List<SoakSample> measured(List<SoakSample> samples) {
+        return samples.stream()
+                .filter(each -> each.seconds() >= warmUpSeconds)
+                .skip(1)
+                .toList();
+    }
+
+    double meanRate(List<SoakSample> samples) {
+        int first = samples.size() - measured(samples).size();
+        double sends = 0;
+        for (int i = first; i < samples.size(); i++) {
+            sends += samples.get(i).rate()
+                    * (samples.get(i).seconds() - samples.get(i - 1).seconds());
+        }
+        return sends
+                / (samples.get(samples.size() - 1).seconds()
+                        - samples.get(first - 1).seconds());
+    }
+
+    /** Returns the number of intervals in which the start of the log advanced, on the replica with the fewest. */
+    static long trims(List<SoakSample> samples) {
+        return IntStream.range(0, samples.get(0).replicas().size())
+                .mapToLong(i -> values(samples, i, each -> each.metric("argosy_raft_first_index"))
+                                .distinct()
+                                .count()
+                        - 1)
+                .min()
+                .orElseThrow();
+    }
+
+    /** @param end the replicas after the last send has completed */
+    List<String> violations(List<SoakSample> samples, List<ReplicaSample> end) {
+        List<String> found = new ArrayList<>();
+        for (int i = 0; i < end.size(); i++) {
+            ReplicaSample replica = end.get(i);
+            String name = "replica " + (i + 1);
+            if (replica.anonymousMib() == 0) {
+                found.add(name + " exited");
+            }
+            if (!replica.rejectedSends().isEmpty()) {
+                found.add(name + " rejected sends: " + replica.rejectedSends());
+            }
+            if (replica.metric("argosy_raft_term") > samples.get(0).term()) {
+                found.add(name + " saw a leader change; reasons since its start: " + replica.positive(ROLE_CHANGES));
+            }
+        }
+        if (meanRate(samples) < rate * RATE_FRACTION_MIN) {
+            found.add("the rate was " + Math.round(meanRate(samples)) + "/s instead of " + rate + "/s");
+        }
+        if (trims(samples) < trimsMin) {
+            found.add("too few trims: " + trims(samples) + " instead of " + trimsMin);
+        }
+        List<SoakSample> measured = measured(samples);
+        for (String topic : samples.get(0).progress().keySet()) {
+            if (measured.stream()
+                            .map(each -> each.progress().get(topic))
+                            .distinct()
+                            .count()
+                    < measured.size()) {
+                found.add(topic + ": the clients made no progress for a whole interval");
+            }
+        }
+        measured.stream()
+                .filter(each -> each.maxMetric("argosy_backup_state") != BACKUP_ARCHIVING
+                        || each.maxMetric("argosy_backup_lag_seconds") > BACKUP_LAG_SECONDS_MAX
+                        || each.maxMetric("argosy_backup_gaps_total") > 0
+                        || each.maxMetric("argosy_backup_broken") > 0)
+                .findFirst()
+                .ifPresent(first -> found.add("the backup lagged or failed at " + Math.round(first.seconds()) + " s: "
+                        + first.replicas().stream()
+                                .map(each -> each.positive(Pattern.compile("argosy_backup")))
+                                .toList()));
+        return found;
+    }
+
+    /** A comparison of an earlier and a later memory size. */
+    record MemoryGrowth(String name, double beforeMib, double afterMib) {
+
+        double limitMib() {
+            return beforeMib + Math.max(32, beforeMib / 10);
+        }
+
+        boolean isViolation() {
+            return afterMib > limitMib();
+        }
+
+        @Override
+        public String toString() {
+            return String.format(
+                    Locale.ROOT, "%s: from %.0f to %.0f MiB, limit %.0f", name, beforeMib, afterMib, limitMib());
+        }
+    }
+
+    /**
+     * Compares a replica's memory between the thirds of the time after the warm-up.
+     *
+     * <p>Heap use after a young collection includes old garbage, so it can rise for hours without a leak. The later heap
+     * size therefore comes from a full collection. The same garbage makes more heap pages resident, so a rise of the peak
+     * heap use is subtracted from the later resident size. Native caches may fill during the first third.
+     *
+     * @param replica the replica's index, from 0
+     * @param liveHeapMib the heap use after a full collection at the end, with the clients still connected
+     */
+    List<MemoryGrowth> memory(List<SoakSample> samples, int replica, double liveHeapMib) {
+        List<SoakSample> measured = measured(samples);
+        int third = measured.size() / 3;
+        List<SoakSample> middle = measured.subList(third, 2 * third);
+        List<SoakSample> last = measured.subList(2 * third, measured.size());
+        double peakRise =
+                median(last, replica, ReplicaSample::peakHeapMib) - median(middle, replica, ReplicaSample::peakHeapMib);
+        return List.of(
+                new MemoryGrowth(
+                        "heap after GC of replica " + (replica + 1),
+                        values(measured.subList(0, third), replica, ReplicaSample::heapMib)
+                                .min()
+                                .orElseThrow(),
+                        liveHeapMib),
+                new MemoryGrowth(
+                        "anonymous memory of replica " + (replica + 1),
+                        median(middle, replica, ReplicaSample::anonymousMib),
+                        median(last, replica, ReplicaSample::anonymousMib) - peakRise));
+    }
+
+    private static double median(List<SoakSample> samples, int replica, ToDoubleFunction<ReplicaSample> value) {
+        return values(samples, replica, value).sorted().toArray()[samples.size() / 2];
+    }
+
+    private static DoubleStream values(List<SoakSample> samples, int replica, ToDoubleFunction<ReplicaSample> value) {
+        return samples.stream().map(each -> each.replicas().get(replica)).mapToDouble(value);
+    }
+}

@@ -1,0 +1,42 @@
+package io.argosy.chaos.soak;
+
+import java.util.List;
+import java.util.Map;
+import java.util.function.ToDoubleFunction;
+
+/**
+ * The measurements of one interval.
+ *
+ * @param seconds the end of the interval, since the start of the main load
+ * @param rate the acknowledged sends per second to the main topic
+ * @param backlog the messages that were sent and are still to be consumed
+ * @param progress {@link MessageTracker#progress} by topic
+ */
+record SoakSample(
+        double seconds,
+        double rate,
+        double p99Millis,
+        double maxMillis,
+        long backlog,
+        Map<String, Long> progress,
+        List<ReplicaSample> replicas) {
+
+    double max(ToDoubleFunction<ReplicaSample> value) {
+        return replicas.stream().mapToDouble(value).max().orElseThrow();
+    }
+
+    double maxMetric(String series) {
+        return max(replica -> replica.metric(series));
+    }
+
+    long rejectedSends() {
+        return replicas.stream()
+                .flatMap(each -> each.rejectedSends().values().stream())
+                .mapToLong(Double::longValue)
+                .sum();
+    }
+
+    long term() {
+        return (long) maxMetric("argosy_raft_term");
+    }
+}
