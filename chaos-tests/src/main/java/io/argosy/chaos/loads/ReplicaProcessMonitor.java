@@ -18,12 +18,13 @@ final class ReplicaProcessMonitor {
 
     private static final int MIB = 1 << 20;
     private static final Pattern TERM = metric("argosy_raft_term");
+    private static final Pattern LEADERS = metric("argosy_raft_leader_changes_total");
     private static final Pattern HEAP = metric("jvm_memory_used_bytes", "area=\"heap\"");
     private static final Pattern CPU = metric("process_cpu_time_ns_total");
     private static final Pattern RESIDENT = Pattern.compile("^VmHWM:\\s+(\\d+) kB$", Pattern.MULTILINE);
 
     private final ProcessCluster cluster;
-    private final List<Path> processes = new ArrayList<>();
+    private final List<Long> processes = new ArrayList<>();
     private final long[] heapBytes;
     private final long[] residentKib;
     private final TreeSet<Integer> ended = new TreeSet<>();
@@ -36,11 +37,19 @@ final class ReplicaProcessMonitor {
         heapBytes = new long[cluster.nodes()];
         residentKib = new long[cluster.nodes()];
         for (int replica = 1; replica <= cluster.nodes(); replica++) {
-            String pid = Files.readString(cluster.folder().resolve("broker-" + replica + ".pid"));
-            processes.add(Path.of("/proc", pid.strip()));
+            processes.add(pid(cluster, "broker-" + replica));
         }
         sample();
         firstTerm = term;
+    }
+
+    static long pid(ProcessCluster cluster, String server) throws IOException {
+        return Long.parseLong(
+                Files.readString(cluster.folder().resolve(server + ".pid")).strip());
+    }
+
+    static long leadersSeen(ProcessCluster cluster, int replica) {
+        return (long) sum(LEADERS, cluster.metrics(replica));
     }
 
     static int leader(ProcessCluster cluster) {
@@ -72,8 +81,8 @@ final class ReplicaProcessMonitor {
     }
 
     /** Returns the peak resident memory of a process in KiB, or empty if the process has exited. */
-    private static OptionalLong resident(Path process) throws IOException {
-        Path status = process.resolve("status");
+    static OptionalLong resident(long pid) throws IOException {
+        Path status = Path.of("/proc/" + pid + "/status");
         Matcher found = RESIDENT.matcher(Files.exists(status) ? Files.readString(status) : "");
         return found.find() ? OptionalLong.of(Long.parseLong(found.group(1))) : OptionalLong.empty();
     }
