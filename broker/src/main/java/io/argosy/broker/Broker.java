@@ -114,7 +114,7 @@ public final class Broker implements AutoCloseable {
         replica = new ReplicaWiring(ground, disk, lifecycle);
         layer = replica.leading(lifecycle);
         ports = new BrokerListenerWiring(replica, layer, lifecycle);
-        raft = replica.run(ports.relayServices(), lifecycle);
+        raft = replica.run(ports.plane.relayServices(), lifecycle);
         TransactionCheckProgress askedTransactions =
                 layer.begin(ports.plane.statusChecks()::setSource, ProducerRpcMethods::statusCheck, lifecycle);
         registerMetrics(replica, layer);

@@ -1,6 +1,6 @@
 package io.argosy.broker;
 
-import io.argosy.broker.protocol.stream.ProduceLimits;
+import io.argosy.broker.protocol.common.ClientProtocol;
 import io.argosy.broker.state.store.StoreClosedException;
 import io.argosy.raft.MajorityWallClock;
 import io.argosy.raft.RaftConfig;
@@ -16,6 +16,7 @@ import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,7 +32,7 @@ final class BrokerContext {
     final ReplicaId self;
     final RaftConfig raftConfig;
     final LongSupplier nanoClock;
-    final ProduceLimits produceLimits;
+    final List<ClientProtocol.Factory> protocols;
     final MajorityWallClock clock;
     final SecureRandom random = new SecureRandom();
     final ClusterSecret secret;
@@ -47,17 +48,17 @@ final class BrokerContext {
      * @throws ServerStartException if a file is unusable
      */
     BrokerContext(BrokerConfig config, InstantSource wallClock, FatalErrorHandler failure) {
-        this(config, wallClock, System::nanoTime, ProduceLimits.DEFAULT, failure);
+        this(config, wallClock, System::nanoTime, BrokerListenerWiring.PROTOCOLS, failure);
     }
 
     BrokerContext(
             BrokerConfig config,
             InstantSource wallClock,
             LongSupplier nanoClock,
-            ProduceLimits produceLimits,
+            List<ClientProtocol.Factory> protocols,
             FatalErrorHandler failure) {
         this.nanoClock = nanoClock;
-        this.produceLimits = produceLimits;
+        this.protocols = protocols;
         this.config = config;
         this.self = new ReplicaId(config.replica());
         this.raftConfig = config.raftConfig();

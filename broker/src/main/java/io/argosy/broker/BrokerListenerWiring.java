@@ -2,34 +2,30 @@ package io.argosy.broker;
 
 import com.sun.management.OperatingSystemMXBean;
 import io.argosy.broker.leader.LeaderWiring;
+import io.argosy.broker.leader.consume.BatchReadService;
 import io.argosy.broker.leader.core.LeadershipTracker;
-import io.argosy.broker.leader.remoting.AppliedTopicNumbers;
 import io.argosy.broker.leader.timer.TransactionCheckProgress;
 import io.argosy.broker.leader.timer.TransactionCheckScheduler;
 import io.argosy.broker.metrics.BrokerMetrics;
 import io.argosy.broker.protocol.admin.AdminDependencies;
 import io.argosy.broker.protocol.admin.AdminListener;
+import io.argosy.broker.protocol.common.BrokerServices;
+import io.argosy.broker.protocol.common.ClientProtocol;
 import io.argosy.broker.protocol.registration.BrokerGroupConnections;
+import io.argosy.broker.protocol.registration.BrokerRoutes;
 import io.argosy.broker.protocol.registration.ClusterRoutes;
 import io.argosy.broker.protocol.registration.ClusterSettingsSync;
 import io.argosy.broker.protocol.registration.NameServerRegistrar;
 import io.argosy.broker.protocol.registration.SettingsSyncStartupGate;
 import io.argosy.broker.protocol.registration.TopicAndGroupSettingsSync;
-import io.argosy.broker.protocol.remoting.HostResolver;
 import io.argosy.broker.protocol.remoting.OpenTransactionScanner;
 import io.argosy.broker.protocol.remoting.QueueBoundsLookup;
 import io.argosy.broker.protocol.remoting.RemotingHandlerWiring;
-import io.argosy.broker.protocol.remoting.RemotingSendAdmission;
 import io.argosy.broker.protocol.rocketmq.BrokerClientServer;
-import io.argosy.broker.protocol.rocketmq.BrokerRoutes;
 import io.argosy.broker.protocol.rocketmq.LeaderMethodTable;
-import io.argosy.broker.protocol.rocketmq.LongLivedStreamService;
 import io.argosy.broker.protocol.rocketmq.RelayLimits;
-import io.argosy.broker.protocol.rocketmq.RpcQuotaThrottler;
-import io.argosy.broker.protocol.stream.FetchConfig;
-import io.argosy.broker.protocol.stream.FetchService;
 import io.argosy.broker.protocol.stream.ProduceFetchService;
-import io.argosy.broker.protocol.stream.ProduceRelayConnections;
+import io.argosy.broker.protocol.stream.ProduceLimits;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
@@ -46,7 +42,6 @@ import io.argosy.raft.node.RaftServer;
 import io.argosy.server.config.HostPort;
 import io.argosy.server.process.ComponentLifecycle;
 import io.argosy.server.process.ServerStartException;
-import io.argosy.server.session.ClientSettingsNegotiator;
 import io.argosy.server.session.ClientSettingsPolicy;
 import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.route.RouteSource;
@@ -54,6 +49,7 @@ import io.grpc.ServerServiceDefinition;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -65,6 +61,9 @@ import java.util.concurrent.CompletableFuture;
  * started, the client port last.
  */
 final class BrokerListenerWiring {
+
+    /** The protocols that the client port serves in addition to RocketMQ's. */
+    static final List<ClientProtocol.Factory> PROTOCOLS = List.of(ProduceFetchService.factory(ProduceLimits.DEFAULT));
 
     /** How long a shutdown waits for in-flight sends and acknowledgements. Long polls are cut off. */
     private static final Duration DRAIN = Duration.ofMillis(500);
@@ -81,7 +80,6 @@ final class BrokerListenerWiring {
     private final LeaderWiring leading;
     private final BrokerConfig config;
     private final LeaderChangeCounter leaderChanges;
-    private final ProduceFetchService bulk;
     /**
      * These components are created later in startup. Their futures are completed before the first request
      * arrives.
@@ -128,92 +126,71 @@ final class BrokerListenerWiring {
         state.machine().onRoleChange(leaderChanges::roleChanged);
         directory = new ReplicaAddressBook(
                 config, ground.raftConfig.peers(), replica.node::status, this::isInRemotingRoutes);
-        FetchService fetching = lifecycle.add(
-                "fetching",
-                new FetchService(
-                        leading,
-                        replica.rights::identify,
-                        replica.namespaces,
-                        replica.quotas,
-                        ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class)::getCpuLoad,
-                        "fetch-" + ground.self,
-                        FetchConfig.DEFAULT));
-        state.queues().onAdvance(fetching.listener());
-        metrics.total(
-                "argosy.fetch.bytes",
-                "Bytes sent on Fetch streams, which Argosy pull consumers use",
-                fetching::sentBytes);
-        metrics.total(
-                "argosy.fetch.disk.bytes",
-                "Bytes sent on Fetch streams that had to be read from disk",
-                fetching::diskBytes);
-        metrics.gauge("argosy.fetch.streams", "Open Fetch streams", fetching::openStreams);
-        metrics.gauge(
-                "argosy.fetch.waiting.bytes",
-                "Bytes of Fetch responses that are waiting for slow clients",
-                fetching::unreadBytes);
-        ProduceRelayConnections relays =
-                lifecycle.add("produce relays", new ProduceRelayConnections(directory::peer, ground.prover));
-        bulk = new ProduceFetchService(
-                fetching,
-                ground.self,
-                this::replicas,
-                relays,
-                replica.clientLimits,
-                ground.produceLimits,
-                metrics.produce());
-        metrics.gauge(
-                "argosy.produce.bytes",
-                "Bytes of batches from Argosy Java producers that are not acknowledged yet",
-                bulk::inFlightBytes);
+        BrokerServices services = services(lifecycle);
+        List<ClientProtocol> protocols = new ArrayList<>();
+        ground.protocols.forEach(protocol -> protocols.add(protocol.start(services, lifecycle)));
+        protocols.add(this::adminService);
         catchingUp = new StartupCatchUpTracker(
                 replica.node::status, leader -> admin.thenCompose(open -> open.committedAt(leader)), ground.nanoClock);
-        plane = lifecycle.add(
-                "client plane",
-                new BrokerClientServer(new BrokerClientServer.Dependencies(
-                        config.listen().client().resolve(),
-                        ground.clientTls,
-                        leadership,
-                        new ClusterRoutes(
-                                new BrokerRoutes(
-                                        config.group(),
-                                        () -> replica.node.status().groupUuid(),
-                                        leadership,
-                                        this::replicas,
-                                        topics,
-                                        config.topics().autoCreate(),
-                                        state.features()),
-                                replica.otherGroups),
-                        metrics.metered(RpcQuotaThrottler.of(
-                                LeaderMethodTable.of(leading),
-                                replica.quotas,
-                                replica.timers,
-                                bulk.throttledBytesMax())),
-                        leading.clients(),
-                        replica.rights,
-                        replica.namespaces,
-                        replica.quotas,
-                        new ClientSettingsNegotiator(
-                                ClientSettingsPolicy.DEFAULT,
-                                group -> settingsOf(state.progress().settings(group))),
-                        directory::peer,
-                        ground.prover,
-                        relayLimits(config),
-                        replica.clientLimits,
-                        replica.timers,
-                        ground.clock,
-                        catchingUp,
-                        () -> othersMayLead(replica.node.status()),
-                        config.remotingClients() ? Optional.of(remoting(lifecycle)) : Optional.empty(),
-                        List.of(bulk, operators()))));
+        var clientPort = new BrokerClientServer.Dependencies(
+                config.listen().client().resolve(),
+                ground.clientTls,
+                metrics.metered(LeaderMethodTable.withQuotas(services)),
+                RelayLimits.DEFAULT.withHeldBytesMax(config.memory().heldCallsBytes()),
+                catchingUp,
+                () -> othersMayLead(replica.node.status()),
+                config.remotingClients() ? Optional.of(remoting(services, lifecycle)) : Optional.empty(),
+                protocols);
+        plane = lifecycle.add("client server", new BrokerClientServer(services, clientPort));
         replica.namespaces.onChange(
                 () -> replica.timers.schedule(0, () -> plane.telemetry().endRenamed()));
     }
 
-    private RemotingHandlerWiring.Dependencies remoting(ComponentLifecycle lifecycle) {
+    private BrokerServices services(ComponentLifecycle lifecycle) {
+        ReplicatedState state = replica.state;
+        BatchReadService batchReader = new BatchReadService(
+                leading.consuming(),
+                leading.clients(),
+                state,
+                replica.messageLog,
+                ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class)::getCpuLoad,
+                replica.ground.nanoClock,
+                "fetch-" + replica.ground.self);
+        BrokerRoutes ownRoutes = new BrokerRoutes(
+                config.group(),
+                () -> replica.node.status().groupUuid(),
+                leading.leadership(),
+                this::replicas,
+                state.topics(),
+                config.topics().autoCreate(),
+                state.features());
+        return new BrokerServices(
+                config.group(),
+                replica.ground.self,
+                leading.api(),
+                lifecycle.add("batch reader", batchReader),
+                state.topics(),
+                state.features(),
+                replica.metrics,
+                leading.leadership(),
+                new ClusterRoutes(ownRoutes, replica.otherGroups),
+                leading.clients(),
+                replica.rights,
+                replica.namespaces,
+                replica.quotas,
+                group -> settingsOf(state.progress().settings(group)),
+                directory::peer,
+                replica.ground.prover,
+                replica.clientLimits,
+                replica.timers,
+                replica.ground.clock);
+    }
+
+    /** Creates the lookups in the log and the state that only the remoting protocol needs. */
+    private RemotingHandlerWiring.Dependencies remoting(BrokerServices services, ComponentLifecycle lifecycle) {
         ReplicatedState state = replica.state;
         RemotingMessageFinder finder = lifecycle.add(
-                "searches of classic clients",
+                "remoting message search",
                 new RemotingMessageFinder(
                         messages,
                         state.topics(),
@@ -229,9 +206,9 @@ final class BrokerListenerWiring {
                         state.queues().minOffset(topic.topicId(), queueId),
                         state.queues().maxOffset(topic.topicId(), queueId)))
                 .orElse(new QueueBoundsLookup.Bounds(0, 0));
-        return new RemotingHandlerWiring.Dependencies(
-                replica.ground.self.value(),
-                config.group(),
+        return RemotingHandlerWiring.Dependencies.of(
+                services,
+                finder,
                 ends,
                 new OpenTransactionScanner(
                         state.pending(),
@@ -242,34 +219,15 @@ final class BrokerListenerWiring {
                         replica.ground.clock,
                         replica.ground.nanoClock,
                         TransactionCheckScheduler.FIRST_MILLIS,
-                        OpenTransactionScanner.ROWS_MAX)::open,
-                new AppliedTopicNumbers(config.group(), state.topics(), state.features()),
-                finder,
-                group -> state.progress().settings(group).effectiveAttempts(),
-                () -> admin.join().forUsers(),
-                // Clients of RocketMQ's remoting protocol are rejected until the USERS_OF_CLIENTS feature is enabled,
-                // because replicas that run an older version would misinterpret some of their requests.
-                () -> state.features().whyDisabled(Feature.USERS_OF_CLIENTS),
-                new RemotingSendAdmission(
-                        replica.rights, replica.quotas, replica.ground.secret, state.features(), replica.timers),
-                HostResolver.SYSTEM,
+                        OpenTransactionScanner.ROWS_MAX),
+                replica.ground.secret,
+                this::adminService,
                 (topic, queueCount, task) -> registrar.join().whenRegistered(topic, queueCount, task));
     }
 
-    /**
-     * Returns the admin gRPC service that is exposed on the client port. All its RPCs are unary, so {@code endStreams}
-     * has nothing to close at shutdown.
-     */
-    private LongLivedStreamService operators() {
-        return new LongLivedStreamService() {
-            @Override
-            public ServerServiceDefinition definition() {
-                return admin.join().forUsers();
-            }
-
-            @Override
-            public void endStreams() {}
-        };
+    /** Returns the admin service for the client port, which checks the permissions of its callers. */
+    private ServerServiceDefinition adminService() {
+        return admin.join().forUsers();
     }
 
     /**
@@ -364,11 +322,6 @@ final class BrokerListenerWiring {
                 .setDiskBytes(config.dataFolder().toFile().getTotalSpace());
     }
 
-    /** Returns the services for the peer port, which receive the client requests that followers forward. */
-    List<ServerServiceDefinition> relayServices() {
-        return List.of(plane.relayService(), bulk.relayService());
-    }
-
     /** Opens the client port. */
     void openForClients(ComponentLifecycle lifecycle) {
         try {
@@ -377,7 +330,7 @@ final class BrokerListenerWiring {
             throw ServerStartException.cannotListen("client", config.listen().client(), e);
         }
         lifecycle.onStop("client listener", () -> {
-            closeForClients();
+            plane.closeListener();
             plane.awaitDrained(DRAIN);
         });
         replica.state.topics().lifecycle().onChange(() -> replica.timers.schedule(0, this::closeIfGone));
@@ -386,7 +339,7 @@ final class BrokerListenerWiring {
 
     private void closeIfGone() {
         if (gone().isPresent()) {
-            closeForClients();
+            plane.closeListener();
         }
     }
 
@@ -398,11 +351,6 @@ final class BrokerListenerWiring {
         return replica.state.topics().stage() == BrokerGroupStage.GONE
                 ? Optional.of("broker group " + config.group() + " was removed from the cluster: stop this process")
                 : Optional.empty();
-    }
-
-    private void closeForClients() {
-        plane.closeListener();
-        bulk.end();
     }
 
     /**
@@ -488,16 +436,5 @@ final class BrokerListenerWiring {
         return group.attempts().isEmpty() && group.delays().isEmpty()
                 ? all
                 : all.withRedelivery(group.effectiveAttempts(), group.effectiveDelays());
-    }
-
-    private static RelayLimits relayLimits(BrokerConfig config) {
-        RelayLimits limits = RelayLimits.DEFAULT;
-        return new RelayLimits(
-                limits.holdMax(),
-                limits.deadlineMargin(),
-                config.memory().heldCallsBytes(),
-                limits.pauseMin(),
-                limits.pauseMax(),
-                limits.leaderlessMax());
     }
 }

@@ -17,6 +17,7 @@ import io.argosy.wire.access.AccessPermission.Resource;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -93,7 +94,9 @@ class AccessTest {
         known.addAll(ClientRequests.CLASSIC_OF_TOPICS.keySet());
         known.addAll(ClientRequests.OF_GROUPS.keySet());
 
-        assertThat(LeaderMethodTable.of(leading(ALLOW_ALL)).keySet()).isEqualTo(known);
+        assertThat(LeaderMethodTable.of(leading(ALLOW_ALL).api(), "g1", InstantSource.system())
+                        .keySet())
+                .isEqualTo(known);
     }
 
     private static ResourceAuthorizer allBut(Resource refused) {
@@ -107,7 +110,8 @@ class AccessTest {
     /** Returns the text of the FORBIDDEN error with which the call must end. */
     private static String rejection(LeaderWiring leading, String method, MessageLite request) {
         LeaderFixture.Answer answer = new LeaderFixture.Answer();
-        Optional.ofNullable(LeaderMethodTable.of(leading).get(method))
+        Optional.ofNullable(LeaderMethodTable.of(leading.api(), "g1", InstantSource.system())
+                        .get(method))
                 .orElseThrow()
                 .handler()
                 .handle(

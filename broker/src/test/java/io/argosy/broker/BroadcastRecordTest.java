@@ -19,6 +19,7 @@ import io.argosy.wire.access.AuthenticationResult;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -93,7 +94,8 @@ class BroadcastRecordTest {
                 .build();
         CallContext context =
                 new CallContext("member", new AuthenticationResult(user, ""), "", "JAVA", "", "", "", 0, 0);
-        requireNonNull(LeaderMethodTable.of(leader.leading()).get("WatchMembers"))
+        requireNonNull(LeaderMethodTable.of(leader.leading().api(), "g1", InstantSource.system())
+                        .get("WatchMembers"))
                 .handler()
                 .handle(context, request.toByteString(), new LeaderFixture.Answer());
         // The timers have one thread, on which the leader also handles the request.

@@ -5,7 +5,15 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static io.argosy.broker.ProductionClasses.CLASSES;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.lang.ArchRule;
+import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.log.MessageLog;
+import io.argosy.broker.protocol.text.TextProtocol;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftNode;
 import java.io.File;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
@@ -75,7 +83,7 @@ class BrokerArchitectureTest {
 
     @Test
     void clientProtocolsPublishAndConsumeOnlyThroughTheApi() {
-        noClasses()
+        ArchRule rule = noClasses()
                 .that()
                 .resideInAnyPackage(packages("protocol"))
                 .and()
@@ -88,11 +96,19 @@ class BrokerArchitectureTest {
                         "leader.consume",
                         "leader.leases",
                         "leader.deadletter",
-                        "leader.share"))
+                        "leader.share",
+                        "state.command"))
                 .orShould()
                 .dependOnClassesThat()
-                .belongToAnyOf(CommandProposer.class)
-                .check(CLASSES);
+                .belongToAnyOf(
+                        LeaderWiring.class,
+                        CommandProposer.class,
+                        ReplicatedState.class,
+                        MessageLog.class,
+                        LogEntry.class,
+                        RaftNode.class);
+        rule.check(CLASSES);
+        rule.check(new ClassFileImporter().importPackagesOf(TextProtocol.class));
     }
 
     /** Components receive the clock, so that tests can control it. The doctor measures the real disk. */

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.ClusterReadiness.ReplicaState;
+import io.argosy.broker.protocol.common.ClientProtocol;
+import io.argosy.broker.protocol.stream.ProduceFetchService;
 import io.argosy.broker.protocol.stream.ProduceLimits;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.client.ArgosyClient;
@@ -71,7 +73,7 @@ final class LocalCluster implements AutoCloseable {
 
     private InstantSource clock = InstantSource.system();
     private LongSupplier nanoClock = System::nanoTime;
-    private ProduceLimits produceLimits = ProduceLimits.DEFAULT;
+    private List<ClientProtocol.Factory> protocols = new ArrayList<>(BrokerListenerWiring.PROTOCOLS);
 
     private LocalCluster(
             Path folder, int replicas, RaftConfig.ReplicationLimits limits, RaftConfig.StorageConfig storage)
@@ -103,7 +105,14 @@ final class LocalCluster implements AutoCloseable {
     static LocalCluster start(Path folder, LongSupplier nanoClock, ProduceLimits produceLimits) throws Exception {
         LocalCluster cluster = new LocalCluster(folder, 1, RaftConfig.ReplicationLimits.DEFAULT, SMALL_SEGMENTS);
         cluster.nanoClock = nanoClock;
-        cluster.produceLimits = produceLimits;
+        cluster.protocols = List.of(ProduceFetchService.factory(produceLimits));
+        return cluster.bootstrap(new FileSystemDisk(), Feature.LEVEL_SUPPORTED);
+    }
+
+    /** As {@link #start(Path, int)}, with one replica that also serves the given protocol. */
+    static LocalCluster startWith(Path directory, ClientProtocol.Factory protocol) throws Exception {
+        LocalCluster cluster = new LocalCluster(directory, 1, RaftConfig.ReplicationLimits.DEFAULT, SMALL_SEGMENTS);
+        cluster.protocols.add(protocol);
         return cluster.bootstrap(new FileSystemDisk(), Feature.LEVEL_SUPPORTED);
     }
 
@@ -165,7 +174,7 @@ final class LocalCluster implements AutoCloseable {
     }
 
     void startBroker(int id, Disk disk) {
-        Broker broker = Broker.start(new BrokerContext(config(id), clock, nanoClock, produceLimits, FAIL_LOUDLY), disk);
+        Broker broker = Broker.start(new BrokerContext(config(id), clock, nanoClock, protocols, FAIL_LOUDLY), disk);
         brokers.put(id, broker);
         Long delaySeed = Long.getLong("argosy.delaySeed");
         if (delaySeed != null) {

@@ -1,23 +1,11 @@
 package io.argosy.broker.leader;
 
-import io.argosy.broker.api.AtomicPublisher;
-import io.argosy.broker.api.BatchLocatorApi;
-import io.argosy.broker.api.BatchPublisher;
-import io.argosy.broker.api.ConsumerOffsetApi;
-import io.argosy.broker.api.DeadLetterWriteApi;
-import io.argosy.broker.api.DelayedRecallApi;
-import io.argosy.broker.api.EndTransactionApi;
 import io.argosy.broker.api.EndTransactionApi.StatusCheckEncoder;
 import io.argosy.broker.api.GroupMembershipApi;
-import io.argosy.broker.api.Publisher;
-import io.argosy.broker.api.PullByOffsetApi;
+import io.argosy.broker.api.MessagingApi;
 import io.argosy.broker.api.QueueAssignmentApi;
-import io.argosy.broker.api.QueueLockApi;
-import io.argosy.broker.api.ReceiveAndAckApi;
-import io.argosy.broker.api.TopicCreator;
 import io.argosy.broker.leader.backup.Archiver;
 import io.argosy.broker.leader.backup.BackupEnvironment;
-import io.argosy.broker.leader.consume.BatchReadService;
 import io.argosy.broker.leader.consume.ConsumeService;
 import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
 import io.argosy.broker.leader.consume.ConsumerGroupExpiry;
@@ -153,17 +141,10 @@ public final class LeaderWiring {
     private final FeatureLevelComponents upgrade;
     private final TransactionResolver transactionEnds;
     private final PublishTopicResolver topicResolver;
-    private final Publisher publisher;
-    private final BatchPublisher batchPublisher;
-    private final AtomicPublisher atomicPublisher;
-    private final DelayedRecallApi delayedMessages;
-    private final EndTransactionApi transactions;
     private final ConsumerGroupExpiry groupExpiry;
     private final DeletedResourcePurger deletionsDue;
     private final QueueAssignmentCoordinator sharedQueues;
-    private final QueueLockTable queueLocks;
-    private final ProducerTopicCreator ensureTopic;
-    private final RemotingDeadLetterWriter deadLetters;
+    private final MessagingApi api;
     private volatile Optional<DelayedMessageScheduler> dueMessages = Optional.empty();
 
     /** @param lifecycle closes the components that this constructor starts */
@@ -329,18 +310,24 @@ public final class LeaderWiring {
                 state.pending(),
                 dependencies.clockChecked,
                 pendingBudget::problem);
-        publisher = new MessagePublisher(proposer, topicResolver, delays, clock);
-        batchPublisher = new CompactBatchPublisher(proposer, topicResolver, state.features(), delays, clock);
-        atomicPublisher = new AtomicSendPublisher(proposer, topicResolver, state.features(), service.inputs(), clock);
-        delayedMessages = new DelayedMessageRecaller(proposer, uses, delays, clock);
-        transactions = new EndTransactionProcessor(transactionEnds, uses);
         QueueAssignmentCoordinator.ConsumerGroupAccess groups = new QueueAssignmentCoordinator.ConsumerGroupAccess(
                 state.progress()::groups, () -> state.features().isOn(Feature.KNOWN_SHARERS), service::withGroup);
         sharedQueues = new QueueAssignmentCoordinator(state.topics(), groups, uses, leadership, dependencies.timers);
-        queueLocks = new QueueLockTable(uses, leadership, dependencies.timers, members.published());
-        ensureTopic = new ProducerTopicCreator(topicResolver);
-        deadLetters = new RemotingDeadLetterWriter(
-                uses, state.topics(), proposer, gate, dependencies.topicDefaults.retention(), clock);
+        api = new MessagingApi(
+                new MessagePublisher(proposer, topicResolver, delays, clock),
+                new CompactBatchPublisher(proposer, topicResolver, state.features(), delays, clock),
+                new AtomicSendPublisher(proposer, topicResolver, state.features(), service.inputs(), clock),
+                new DelayedMessageRecaller(proposer, uses, delays, clock),
+                new EndTransactionProcessor(transactionEnds, uses),
+                service.leases(),
+                service.reads(),
+                service.offsets(),
+                assignments(),
+                members(),
+                new QueueLockTable(uses, leadership, dependencies.timers, members.published()),
+                new ProducerTopicCreator(topicResolver),
+                new RemotingDeadLetterWriter(
+                        uses, state.topics(), proposer, gate, dependencies.topicDefaults.retention(), clock));
         leadership.onChange(() -> {
             if (leadership.view().self()) {
                 clients.beganToLead();
@@ -417,40 +404,8 @@ public final class LeaderWiring {
         return dueMessages.orElseThrow().deliverDue(time);
     }
 
-    public Publisher publisher() {
-        return publisher;
-    }
-
-    public BatchPublisher batchPublisher() {
-        return batchPublisher;
-    }
-
-    public AtomicPublisher atomicPublisher() {
-        return atomicPublisher;
-    }
-
-    public DelayedRecallApi delayedMessages() {
-        return delayedMessages;
-    }
-
-    public ReceiveAndAckApi leases() {
-        return service.leases();
-    }
-
-    public PullByOffsetApi reads() {
-        return service.reads();
-    }
-
-    public ConsumerOffsetApi offsets() {
-        return service.offsets();
-    }
-
-    public EndTransactionApi transactions() {
-        return transactions;
-    }
-
-    public MessageLog log() {
-        return dependencies.log;
+    public MessagingApi api() {
+        return api;
     }
 
     public ReplicatedState state() {
@@ -459,11 +414,6 @@ public final class LeaderWiring {
 
     public MonotonicScheduler timers() {
         return dependencies.timers;
-    }
-
-    /** Returns the limit on the memory that responses to clients may occupy. All client reads share this limit. */
-    public ByteBudget responseBudget() {
-        return dependencies.responseBudget;
     }
 
     public TopicDefaults topicDefaults() {
@@ -494,31 +444,18 @@ public final class LeaderWiring {
         return service;
     }
 
-    public QueueAssignmentApi assignments() {
+    private QueueAssignmentApi assignments() {
         return (context, request, completion) -> {
             sharedQueues.assign(context, request, completion);
             service.subscribed(request.group(), request.topic());
         };
     }
 
-    public BatchLocatorApi batchReads() {
-        return new BatchReadService(service, dependencies.state.queues(), clients);
-    }
-
-    /** Returns the name of the broker group. */
-    public String group() {
-        return dependencies.group;
-    }
-
-    public InstantSource clock() {
-        return dependencies.clock;
-    }
-
     /**
      * Returns the consumer group membership API for RocketMQ remoting consumers. When a consumer joins through it, the
      * consumer's type and subscribed topics are also recorded.
      */
-    public GroupMembershipApi members() {
+    private GroupMembershipApi members() {
         return (context, request, completion) -> {
             String group = request.group();
             // watch() checks the caller's permissions and throws if one is missing, so the subscriptions below are
@@ -530,18 +467,6 @@ public final class LeaderWiring {
                     () -> offsetConsumers.remotingConsumerAdmitted(context, group, request.mode()));
             request.topics().forEach(topic -> service.subscribed(group, topic));
         };
-    }
-
-    public QueueLockApi queueLocks() {
-        return queueLocks;
-    }
-
-    public TopicCreator ensureTopic() {
-        return ensureTopic;
-    }
-
-    public DeadLetterWriteApi deadLetters() {
-        return deadLetters;
     }
 
     /** Returns the consumer groups that currently have remoting consumers. */

@@ -3,8 +3,8 @@ package io.argosy.broker.metrics;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.quota.QuotaMeter;
 import io.argosy.broker.leader.retention.SpaceReporter;
+import io.argosy.broker.protocol.common.ProtocolMetrics;
 import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod;
-import io.argosy.broker.protocol.stream.ProduceMeter;
 import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.proto.v1.GaugeValue;
@@ -47,7 +47,7 @@ import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
 /** Registers the metrics of one broker. Gauges are evaluated only during a scrape. */
-public final class BrokerMetrics {
+public final class BrokerMetrics implements ProtocolMetrics {
 
     /** The bucket boundaries of latency histograms, from a fast fsync to a client timeout. */
     private static final Duration[] LATENCIES = {
@@ -143,17 +143,14 @@ public final class BrokerMetrics {
         return metered;
     }
 
-    /**
-     * Returns a recorder for the latency and errors of the batches that the Argosy client sends over a stream. They are
-     * reported under the method name {@code Produce}.
-     */
-    public ProduceMeter produce() {
-        Timer latency = callLatency("Produce");
+    @Override
+    public RequestMeter requests(String method) {
+        Timer latency = callLatency(method);
         return (code, tookNanos) -> {
             latency.record(tookNanos, TimeUnit.NANOSECONDS);
             if (code != Code.OK_VALUE) {
                 Code named = Code.forNumber(code);
-                countRejection("Produce", named == null ? Integer.toString(code) : named.name());
+                countRejection(method, named == null ? Integer.toString(code) : named.name());
             }
         };
     }
@@ -398,6 +395,7 @@ public final class BrokerMetrics {
     }
 
     /** Registers a counter whose value another component maintains. */
+    @Override
     public void total(String name, String description, LongSupplier total) {
         // The registry holds a counter's state object through a weak reference, so pass this long-lived object. If the
         // supplier were passed, it would be garbage-collected and the counter would read 0.
@@ -407,6 +405,7 @@ public final class BrokerMetrics {
     }
 
     /** Registers a gauge that is evaluated on each scrape. */
+    @Override
     public void gauge(String name, String description, DoubleSupplier value) {
         gauge(name, description, Tags.empty(), value);
     }

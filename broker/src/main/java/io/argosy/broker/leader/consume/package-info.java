@@ -6,7 +6,8 @@
  *
  * <p>{@link ConsumeService} assembles {@link ReceiveAndAckService}, {@link PullService} and {@link OffsetService}. Requests arrive on any
  * thread and are decided on the event loop. Workers look up and read messages, and complete the requests that return
- * them. This package knows no client protocol, connections or forwarding.
+ * them. {@link BatchReadService} has its own threads, and also serves followers.
+ * This package knows no client protocol, connections or forwarding.
  */
 @NullMarked
 package io.argosy.broker.leader.consume;

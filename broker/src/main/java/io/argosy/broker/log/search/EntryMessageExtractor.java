@@ -4,14 +4,10 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue;
 import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
-import io.argosy.broker.state.command.PublishMultiQueue;
-import io.argosy.broker.state.command.ReleasePendingBatch;
-import io.argosy.broker.state.command.StorePendingBatch;
-import io.argosy.broker.state.command.StorePendingMessages;
 import io.argosy.broker.state.message.CompactBatchExpander;
+import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.wire.batch.CompactBatch;
 import java.nio.ByteBuffer;
@@ -19,8 +15,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.IntFunction;
-import java.util.function.Supplier;
 
 /**
  * Extracts the messages that match a search from a log entry.
@@ -34,60 +28,21 @@ record EntryMessageExtractor(TopicCatalog topics) {
      * a queue, such as duplicates.
      */
     void find(LogEntry entry, SearchMatcher matcher, Consumer<MessageLogOccurrence> found) {
-        if (entry.type() != EntryType.COMMAND) {
-            return;
-        }
-        ByteBuffer payload = entry.payload();
-        switch (Command.kindOf(payload)) {
-            case PUBLISH ->
-                single(entry, PublishBatch.of(payload), Optional.empty(), none -> Optional.empty(), matcher, found);
-            case PUBLISH_COMPACT ->
-                compact(entry, CompactBatch.of(payload), 0, Optional::empty, none -> Optional.empty(), matcher, found);
-            case PUBLISH_MULTI -> {
-                int firstOrdinal = 0;
-                for (CompactBatch batch : PublishMultiQueue.decode(payload).batches()) {
-                    compact(entry, batch, firstOrdinal, Optional::empty, none -> Optional.empty(), matcher, found);
-                    firstOrdinal += batch.count();
-                }
-            }
-            case HOLD_COMPACT -> {
-                StorePendingBatch hold = StorePendingBatch.decode(payload);
-                IntFunction<Optional<PendingReleaseCondition>> until = ordinal -> Optional.of(hold.until(ordinal));
-                compact(entry, hold.batch(), 0, Optional::empty, until, matcher, found);
-            }
-            case RELEASE_COMPACT -> {
-                ReleasePendingBatch release = ReleasePendingBatch.decode(payload);
-                Supplier<Optional<ConditionalEnqueue.Cause>> cause = () -> Optional.of(release.cause());
-                compact(entry, release.batch(), 0, cause, none -> Optional.empty(), matcher, found);
-            }
-            case HOLD -> {
-                StorePendingMessages hold = StorePendingMessages.decode(payload);
-                single(
-                        entry,
-                        hold.messages(),
-                        Optional.empty(),
-                        ordinal -> Optional.of(hold.conditions().get(ordinal)),
-                        matcher,
-                        found);
-            }
-            case RELEASE -> {
-                ConditionalEnqueue release = ConditionalEnqueue.decode(payload);
-                Optional<ConditionalEnqueue.Cause> cause = Optional.of(release.cause());
-                single(entry, release.messages(), cause, none -> Optional.empty(), matcher, found);
-            }
-            default -> {
-                // Other commands contain no messages.
-            }
+        for (MessageEntry messages : MessageEntry.allOf(entry)) {
+            messages.visit(
+                    batch -> single(entry, messages, batch, matcher, found),
+                    batch -> compact(entry, messages, batch, matcher, found));
         }
     }
 
     private static void single(
             LogEntry entry,
+            MessageEntry messages,
             PublishBatch batch,
-            Optional<ConditionalEnqueue.Cause> cause,
-            IntFunction<Optional<PendingReleaseCondition>> until,
             SearchMatcher matcher,
             Consumer<MessageLogOccurrence> found) {
+        Optional<ConditionalEnqueue.Cause> cause = messages.cause();
+        List<PendingReleaseCondition> conditions = null; // Decoded at the first match.
         List<ConditionalEnqueue.QueueTarget> places = cause.filter(ConditionalEnqueue.AtomicSend.class::isInstance)
                 .map(together -> ((ConditionalEnqueue.AtomicSend) together).targets())
                 .orElseGet(() ->
@@ -99,6 +54,7 @@ record EntryMessageExtractor(TopicCatalog topics) {
             for (int left = target.count(); left > 0; left--) {
                 int length = batch.messageLength(ordinal);
                 if (matcher.matches(bytes, position, length, target.topicId())) {
+                    conditions = conditions == null ? messages.conditions() : conditions;
                     ByteBuffer own = ByteBuffer.allocate(length)
                             .put(bytes.slice(position, length))
                             .flip();
@@ -109,7 +65,7 @@ record EntryMessageExtractor(TopicCatalog topics) {
                             batch.timestampMillis(),
                             target.topicId(),
                             target.queueId(),
-                            until.apply(ordinal),
+                            conditions.isEmpty() ? Optional.empty() : Optional.of(conditions.get(ordinal)),
                             cause,
                             own));
                 }
@@ -122,15 +78,11 @@ record EntryMessageExtractor(TopicCatalog topics) {
     /**
      * Finds the matching messages in a batch from the Argosy client. Finds none if the topic is deleted or the bodies
      * cannot be decompressed.
-     *
-     * @param firstOrdinal the position of the batch's first message among all messages of the log entry
      */
     private void compact(
             LogEntry entry,
+            MessageEntry messages,
             CompactBatch batch,
-            int firstOrdinal,
-            Supplier<Optional<ConditionalEnqueue.Cause>> cause,
-            IntFunction<Optional<PendingReleaseCondition>> until,
             SearchMatcher matcher,
             Consumer<MessageLogOccurrence> found) {
         List<Integer> ordinals = new ArrayList<>();
@@ -141,15 +93,16 @@ record EntryMessageExtractor(TopicCatalog topics) {
         Optional<CompactBatchExpander> expansion = topics.topic(batch.topicId())
                 .map(TopicView::name)
                 .flatMap(name -> batch.openBodies().map(bodies -> new CompactBatchExpander(batch, bodies, name)));
-        Optional<ConditionalEnqueue.Cause> why = cause.get();
+        Optional<ConditionalEnqueue.Cause> why = messages.cause();
+        List<PendingReleaseCondition> conditions = messages.conditions();
         expansion.ifPresent(open -> ordinals.forEach(ordinal -> found.accept(new MessageLogOccurrence(
                 entry.index(),
                 entry.term(),
-                firstOrdinal + ordinal,
+                messages.firstOrdinal() + ordinal,
                 Command.timestampMillisOf(entry.payload()),
                 batch.topicId(),
                 batch.queueId(),
-                until.apply(ordinal),
+                conditions.isEmpty() ? Optional.empty() : Optional.of(conditions.get(ordinal)),
                 why,
                 open.message(ordinal)))));
     }

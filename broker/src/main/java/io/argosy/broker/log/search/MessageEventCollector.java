@@ -12,6 +12,7 @@ import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.UpdateConsumerProgress;
 import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import io.argosy.broker.state.message.ProtoMessageValidator;
+import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
@@ -320,20 +321,16 @@ final class MessageEventCollector {
                     add(entry, EventType.WITHDRAWN, position, "");
                 }
             }
-            case RELEASE -> {
-                if (ConditionalEnqueue.decode(payload).cause() instanceof ConditionalEnqueue.AtomicSend atomic
-                        && atomic.settled().stream().anyMatch(done -> places.contains(placeOf(done)))
-                        && !wasRejected(entry, atomic)) {
-                    atomic.settled().forEach(done -> {
-                        QueuePosition place = placeOf(done);
-                        if (places.contains(place)) {
-                            add(entry, EventType.ACKNOWLEDGED, place, done.group());
-                        }
-                    });
+            default -> MessageEntry.allOf(entry).forEach(batch -> addAtomicAcknowledgements(entry, batch));
+        }
+    }
+
+    private void addAtomicAcknowledgements(LogEntry entry, MessageEntry batch) {
+        if (batch.storedCause().orElse(null) instanceof ConditionalEnqueue.AtomicSend atomic) {
+            for (ConditionalEnqueue.LeasedMessage input : atomic.settled()) {
+                if (places.contains(placeOf(input)) && !wasRejected(entry, atomic)) {
+                    add(entry, EventType.ACKNOWLEDGED, placeOf(input), input.group());
                 }
-            }
-            default -> {
-                // Other commands do not affect stored messages.
             }
         }
     }

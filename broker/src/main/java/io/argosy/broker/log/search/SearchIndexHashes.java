@@ -4,14 +4,11 @@ import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue;
 import io.argosy.broker.state.command.PublishBatch;
-import io.argosy.broker.state.command.PublishMultiQueue;
-import io.argosy.broker.state.command.ReleasePendingBatch;
-import io.argosy.broker.state.command.StorePendingBatch;
-import io.argosy.broker.state.command.StorePendingMessages;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.UpdateConsumerProgress;
 import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import io.argosy.broker.state.message.SystemPropertyReader;
+import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.wire.batch.BytesHash;
@@ -108,19 +105,10 @@ final class SearchIndexHashes {
         }
         ByteBuffer payload = entry.payload();
         switch (Command.kindOf(payload)) {
-            case PUBLISH -> of(PublishBatch.of(payload), marks);
-            case PUBLISH_COMPACT -> of(CompactBatch.of(payload), marks);
-            case PUBLISH_MULTI -> PublishMultiQueue.decode(payload).batches().forEach(batch -> of(batch, marks));
-            case HOLD -> of(StorePendingMessages.decode(payload).messages(), marks);
-            case RELEASE -> of(ConditionalEnqueue.decode(payload), marks);
-            case HOLD_COMPACT -> of(StorePendingBatch.decode(payload).batch(), marks);
-            case RELEASE_COMPACT -> of(ReleasePendingBatch.decode(payload).batch(), marks);
             case WITHDRAW ->
                 marks.accept(ofTicket(CancelPendingMessage.decode(payload).ticket()));
             case CONSUME -> UpdateConsumerProgress.decode(payload).changes().forEach(change -> of(change, marks));
-            default -> {
-                // Commands about topics, consumer groups or the log itself are not indexed.
-            }
+            default -> MessageEntry.allOf(entry).forEach(messages -> of(messages, marks));
         }
     }
 
@@ -156,13 +144,14 @@ final class SearchIndexHashes {
         }
     }
 
-    private static void of(ConditionalEnqueue release, LongConsumer marks) {
-        of(release.messages(), marks);
-        if (release.cause() instanceof ConditionalEnqueue.AtomicSend atomic) {
-            atomic.settled().forEach(settled -> of(settled, marks));
-        } else {
-            release.cause().movedMessage().ifPresent(settled -> of(settled, marks));
-        }
+    private static void of(MessageEntry messages, LongConsumer marks) {
+        messages.visit(batch -> of(batch, marks), batch -> of(batch, marks));
+        messages.storedCause().ifPresent(cause -> {
+            if (cause instanceof ConditionalEnqueue.AtomicSend atomic) {
+                atomic.settled().forEach(settled -> of(settled, marks));
+            }
+            cause.movedMessage().ifPresent(settled -> of(settled, marks));
+        });
     }
 
     private static void of(ConditionalEnqueue.LeasedMessage done, LongConsumer marks) {

@@ -2,7 +2,10 @@ package io.argosy.broker.protocol.remoting;
 
 import static io.argosy.server.remoting.RequestCode.QUERY_ASSIGNMENT;
 
+import io.argosy.broker.leader.remoting.AppliedTopicNumbers;
 import io.argosy.broker.leader.remoting.OffsetIdTopicNumbers;
+import io.argosy.broker.protocol.common.BrokerServices;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.proto.v1.RemotingProducers;
 import io.argosy.server.remoting.RemotingAccessControl;
 import io.argosy.server.remoting.RemotingClientState;
@@ -13,6 +16,7 @@ import io.argosy.server.remoting.RemotingRequestAuditor;
 import io.argosy.server.remoting.RemotingRouteHandler;
 import io.argosy.server.remoting.RequestCode;
 import io.argosy.server.session.TransactionCheckStreams;
+import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.route.RouteSource;
 import io.grpc.ServerServiceDefinition;
@@ -53,7 +57,33 @@ public final class RemotingHandlerWiring {
             Supplier<Optional<String>> closed,
             SendAdmission gate,
             HostResolver resolver,
-            TopicRegistrationWaiter nameServers) {}
+            TopicRegistrationWaiter nameServers) {
+
+        public static Dependencies of(
+                BrokerServices services,
+                MessageLookupSource finder,
+                QueueBoundsLookup bounds,
+                OpenTransactionScanner transactions,
+                ClusterSecret secret,
+                Supplier<ServerServiceDefinition> adminService,
+                TopicRegistrationWaiter nameServers) {
+            return new Dependencies(
+                    services.self().value(),
+                    services.group(),
+                    bounds,
+                    transactions::open,
+                    new AppliedTopicNumbers(services.group(), services.topics(), services.features()),
+                    finder,
+                    group -> services.groupSettings().apply(group).deliveryAttempts(),
+                    adminService,
+                    // Replicas without this feature would misinterpret some requests of remoting clients.
+                    () -> services.features().whyDisabled(Feature.USERS_OF_CLIENTS),
+                    new RemotingSendAdmission(
+                            services.authorizer(), services.quotas(), secret, services.features(), services.timers()),
+                    HostResolver.SYSTEM,
+                    nameServers);
+        }
+    }
 
     final RemotingClientRegistry clients;
     private final Supplier<Namespaces> namespaces;

@@ -2,10 +2,10 @@ package io.argosy.broker.protocol.rocketmq;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.access.ClientAuthorizer;
-import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.MonotonicScheduler;
-import io.argosy.broker.leader.quota.UserQuotaRegistry;
-import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.protocol.common.BrokerServices;
+import io.argosy.broker.protocol.common.ClientProtocol;
+import io.argosy.broker.protocol.common.ErrorStatusMapper;
 import io.argosy.broker.protocol.remoting.RemotingHandlerWiring;
 import io.argosy.proto.v1.CallsGrpc;
 import io.argosy.proto.v1.ClassicGrpc;
@@ -14,7 +14,6 @@ import io.argosy.proto.v2.Status;
 import io.argosy.raft.ReplicaId;
 import io.argosy.server.forwarding.BrokerGroupForwarder;
 import io.argosy.server.listener.ArrivalTimeInterceptor;
-import io.argosy.server.listener.ClientLimits;
 import io.argosy.server.listener.ClientListenerFactory;
 import io.argosy.server.listener.ClientPortTls;
 import io.argosy.server.listener.NonGrpcProtocol;
@@ -24,12 +23,11 @@ import io.argosy.server.rocketmq.HeaderAuthResult;
 import io.argosy.server.rocketmq.RouteAndHeartbeatHandler;
 import io.argosy.server.session.ClientRejectionCache;
 import io.argosy.server.session.ClientSettingsNegotiator;
+import io.argosy.server.session.ClientSettingsPolicy;
 import io.argosy.server.session.DelayedActionScheduler;
 import io.argosy.server.session.TelemetryStreamHandler;
 import io.argosy.wire.access.AuthenticationResult;
-import io.argosy.wire.auth.PeerProver;
 import io.argosy.wire.grpc.ProtobufFieldLimit;
-import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.protocol.ClientHeaders;
 import io.argosy.wire.protocol.ClientRpcMethod;
 import io.argosy.wire.route.DescribeClusterService;
@@ -43,18 +41,16 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
-import java.util.function.Supplier;
 
 /**
  * Assembles the broker's client-facing server: the gRPC and remoting services, and the forwarding of calls to the
- * leader. Register {@link #relayService} on the authenticated peer port, then call {@link #start}.
+ * leader. Register {@link #relayServices} on the authenticated peer port, then call {@link #start}.
  */
 public final class BrokerClientServer implements AutoCloseable {
 
@@ -75,82 +71,68 @@ public final class BrokerClientServer implements AutoCloseable {
     private final TelemetryStreamHandler telemetry;
     private final TransactionCheckDispatcher statusChecks;
     private final Map<ReplicaId, RelayConnection> links = new ConcurrentHashMap<>();
+    private final BrokerServices services;
     private final Dependencies dependencies;
 
     /**
-     * The dependencies of the server.
+     * The settings of the client port, and the handlers and protocols that it serves.
      *
      * @param listen the address of the client port
      * @param leaderCalls the methods by bare name, such as {@code SendMessage}; other methods are rejected as
      *     UNSUPPORTED
-     * @param namespaces supplies the isolated client namespaces; called on any thread
-     * @param quotas used here for connection quotas; the leader's handlers enforce the other quotas
-     * @param peers resolves the peer port addresses of the other replicas
-     * @param prover authenticates to the other replicas with the cluster secret
      * @param othersMayLead whether the other replicas are enough to elect a leader
      * @param remoting the dependencies of the remoting protocol; empty if it is disabled
-     * @param moreServices additional services on the client port
+     * @param protocols the other protocols on the client port
      */
     public record Dependencies(
             InetSocketAddress listen,
             ClientPortTls tls,
-            LeadershipView leadership,
-            RouteSource routes,
             Map<String, LeaderOnlyRpcMethod> leaderCalls,
-            ClientRegistry clients,
-            ClientAuthorizer rights,
-            Supplier<Namespaces> namespaces,
-            UserQuotaRegistry quotas,
-            ClientSettingsNegotiator settings,
-            Function<ReplicaId, Optional<InetSocketAddress>> peers,
-            PeerProver prover,
             RelayLimits limits,
-            ClientLimits clientLimits,
-            MonotonicScheduler timers,
-            InstantSource clock,
             StartupCatchUpStatus catchUp,
             BooleanSupplier othersMayLead,
             Optional<RemotingHandlerWiring.Dependencies> remoting,
-            List<LongLivedStreamService> moreServices) {
+            List<ClientProtocol> protocols) {
         public Dependencies {
             leaderCalls = Map.copyOf(leaderCalls);
-            moreServices = List.copyOf(moreServices);
+            protocols = List.copyOf(protocols);
         }
     }
 
-    public BrokerClientServer(Dependencies dependencies) {
+    public BrokerClientServer(BrokerServices services, Dependencies dependencies) {
+        this.services = services;
         this.dependencies = dependencies;
-        MonotonicScheduler timers = dependencies.timers();
+        MonotonicScheduler timers = services.timers();
         DelayedActionScheduler later = (delay, action) -> timers.schedule(delay.toNanos(), action);
         var rejected =
                 new ClientRejectionCache(new RejectedClientBroadcaster(this::connected, this::link, timers), later);
-        ClientIdCountLimiter newClients = new ClientIdCountLimiter(dependencies.clients());
+        ClientIdCountLimiter newClients = new ClientIdCountLimiter(services.clients());
         telemetry = new TelemetryStreamHandler(
-                dependencies.settings(),
-                dependencies.clients(),
-                new BrokerSessionAuthorizer(dependencies.rights(), dependencies.quotas(), newClients),
-                dependencies.namespaces(),
+                new ClientSettingsNegotiator(ClientSettingsPolicy.DEFAULT, services.groupSettings()),
+                services.clients(),
+                new BrokerSessionAuthorizer(services.authorizer(), services.quotas(), newClients),
+                services.namespaces(),
                 rejected,
                 later);
         RouteAndHeartbeatHandler localCalls =
-                new RouteAndHeartbeatHandler(new RouteEncoder(dependencies.routes()), telemetry);
-        router = new ClientCallRouter(dependencies, localCalls, newClients, this::link);
-        reports = new ClientLivenessReporter(dependencies, this::link, this::connected);
+                new RouteAndHeartbeatHandler(new RouteEncoder(services.routes()), telemetry);
+        router = new ClientCallRouter(services, dependencies, localCalls, newClients, this::link);
+        reports = new ClientLivenessReporter(services, this::link, this::connected);
         onward = new BrokerGroupForwarder(dependencies.tls(), timers::nanoTime);
-        passed = new DrainForwardedProducers(dependencies.clock());
-        ClientGrpcServiceFactory calls = new ClientGrpcServiceFactory(
-                this::admit, dependencies.namespaces(), dependencies.clock(), timers::nanoTime);
+        passed = new DrainForwardedProducers(services.clock());
+        ClientGrpcServiceFactory calls =
+                new ClientGrpcServiceFactory(this::admit, services.namespaces(), services.clock(), timers::nanoTime);
         ServerServiceDefinition messaging = calls.messagingService(
-                new RelayedTransactionVerifier(new CrossGroupCallRouter(dependencies.routes(), onward, passed, router)),
+                new RelayedTransactionVerifier(new CrossGroupCallRouter(services.routes(), onward, passed, router)),
                 telemetry);
         ServerServiceDefinition own = calls.service(new CallsGrpc.CallsImplBase() {}, router);
 
         RemotingDispatcher.Dependencies server = new RemotingDispatcher.Dependencies(
                 List.of(messaging, own, calls.service(new ClassicGrpc.ClassicImplBase() {}, router)),
-                dependencies.routes(),
-                dependencies.namespaces(),
-                dependencies.rights(),
-                dependencies.clock());
+                services.routes(),
+                services.namespaces(),
+                services.authorizer(),
+                services.clock());
         classic = dependencies
                 .remoting()
                 .map(broker -> new RemotingHandlerWiring(
@@ -160,25 +142,25 @@ public final class BrokerClientServer implements AutoCloseable {
                         timers::nanoTime));
         statusChecks = new TransactionCheckDispatcher(
                 classic.map(remoting -> remoting.producers(telemetry)).orElse(telemetry), timers);
-        relayService = new RelayService(dependencies, rejected, statusChecks);
-        askedProducers = new TransactionCheckPoller(dependencies.leadership(), statusChecks, this::link, timers);
+        relayService = new RelayService(services, dependencies.leaderCalls(), rejected, statusChecks);
+        askedProducers = new TransactionCheckPoller(services.leadership(), statusChecks, this::link, timers);
         listener = new LeaderlessPortCloser(
                 dependencies.listen(),
                 address -> server(address, classic.map(RemotingHandlerWiring::protocol), List.of(messaging, own)),
-                dependencies.leadership(),
+                services.leadership(),
                 dependencies.catchUp(),
                 dependencies.othersMayLead(),
                 dependencies.limits().leaderlessMax(),
                 () -> {
                     router.portClosed();
                     telemetry.completeAll();
-                    dependencies.moreServices().forEach(LongLivedStreamService::endStreams);
+                    dependencies.protocols().forEach(ClientProtocol::endStreams);
                 },
                 timers);
     }
 
     private HeaderAuthResult admit(ClientRpcMethod method, ClientHeaders headers) {
-        ClientAuthorizer rights = dependencies.rights();
+        ClientAuthorizer rights = services.authorizer();
         AuthenticationResult identity =
                 dependencies.remoting().isPresent() && RelayedTransactionVerifier.isRelayed(method, headers)
                         ? rights.identifyRelayed(headers)
@@ -189,15 +171,15 @@ public final class BrokerClientServer implements AutoCloseable {
 
     private Server server(
             InetSocketAddress address, Optional<NonGrpcProtocol> remoting, List<ServerServiceDefinition> calls) {
-        StreamAdmissionInterceptor guard = new StreamAdmissionInterceptor(dependencies.rights());
+        StreamAdmissionInterceptor guard = new StreamAdmissionInterceptor(services.authorizer());
         NettyServerBuilder builder = ClientListenerFactory.builder(
-                        address, dependencies.tls(), dependencies.clientLimits(), remoting)
-                .intercept(new ArrivalTimeInterceptor(dependencies.clock()))
+                        address, dependencies.tls(), services.limits(), remoting)
+                .intercept(new ArrivalTimeInterceptor(services.clock()))
                 .intercept(new GroupUuidInterceptor(this::ownUuid))
                 .addServices(calls)
-                .addService(ClientListenerFactory.withSmallRequests(new DescribeClusterService(dependencies.routes())));
+                .addService(ClientListenerFactory.withSmallRequests(new DescribeClusterService(services.routes())));
         dependencies
-                .moreServices()
+                .protocols()
                 .forEach(service -> builder.addService(
                         ServerInterceptors.intercept(ProtobufFieldLimit.applyTo(service.definition()), guard)));
         return builder.build();
@@ -205,7 +187,7 @@ public final class BrokerClientServer implements AutoCloseable {
 
     /** Returns the UUID of this replica's broker group, if the group has the given name. */
     private Optional<ByteString> ownUuid(String name) {
-        return dependencies.routes.ownGroups().stream()
+        return services.routes().ownGroups().stream()
                 .filter(group -> group.name().equals(name))
                 .flatMap(group -> group.groupUuid().stream())
                 .map(DescribeClusterService::bytes)
@@ -214,11 +196,11 @@ public final class BrokerClientServer implements AutoCloseable {
 
     /** Returns the replicas that the route table reports as connected and whose peer address is known. */
     private List<ReplicaId> connected() {
-        return dependencies.routes.ownGroups().stream()
+        return services.routes().ownGroups().stream()
                 .flatMap(group -> group.replicas().stream())
                 .filter(RouteSource.Replica::connected)
                 .map(replica -> new ReplicaId(replica.id()))
-                .filter(id -> dependencies.peers.apply(id).isPresent())
+                .filter(id -> services.peers().apply(id).isPresent())
                 .toList();
     }
 
@@ -228,10 +210,9 @@ public final class BrokerClientServer implements AutoCloseable {
 
     /** Describes the connected remoting producers, unless a load balancer chooses their replica instead of the routes. */
     public RemotingProducers remotingProducers() {
-        boolean balanced = dependencies.routes.ownGroups().stream().anyMatch(RouteSource.BrokerGroup::hasSharedAddress);
+        boolean balanced = services.routes().ownGroups().stream().anyMatch(RouteSource.BrokerGroup::hasSharedAddress);
         return classic.filter(remoting -> !balanced)
-                .map(remoting ->
-                        remoting.describeProducers(dependencies.timers().nanoTime()))
+                .map(remoting -> remoting.describeProducers(services.timers().nanoTime()))
                 .orElse(RemotingProducers.getDefaultInstance());
     }
 
@@ -241,19 +222,20 @@ public final class BrokerClientServer implements AutoCloseable {
 
     /** Creates the link to a replica. The channel connects lazily, on its first call. */
     private RelayConnection connect(ReplicaId id) {
-        InetSocketAddress address = dependencies
-                .peers
+        InetSocketAddress address = services.peers()
                 .apply(id)
                 .orElseThrow(() -> new IllegalStateException("no peer address for replica " + id));
-        return new RelayConnection(dependencies.prover.connect(address, RELAY_FRAME_BYTES_MAX), dependencies.prover);
+        return new RelayConnection(services.prover().connect(address, RELAY_FRAME_BYTES_MAX), services.prover());
     }
 
     /**
-     * Returns the service that receives the client calls forwarded by other replicas. It belongs on the peer port,
+     * Returns the services that receive the client calls forwarded by other replicas. They belong on the peer port,
      * which must authenticate callers and accept frames of {@link #RELAY_FRAME_BYTES_MAX}.
      */
-    public ServerServiceDefinition relayService() {
-        return relayService.definition();
+    public List<ServerServiceDefinition> relayServices() {
+        List<ServerServiceDefinition> all = new ArrayList<>(List.of(relayService.definition()));
+        dependencies.protocols().forEach(protocol -> all.addAll(protocol.relayServices()));
+        return all;
     }
 
     /** Returns the telemetry streams, through which the broker sends commands to clients. */
@@ -295,6 +277,7 @@ public final class BrokerClientServer implements AutoCloseable {
     /** Closes the client port, as the first step of a graceful shutdown. In-flight calls may finish. */
     public void closeListener() {
         listener.close();
+        dependencies.protocols().forEach(ClientProtocol::shutDown);
     }
 
     /** Waits at most the given time for in-flight calls, as the second step of a graceful shutdown. */

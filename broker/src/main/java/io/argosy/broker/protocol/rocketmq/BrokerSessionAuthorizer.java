@@ -2,6 +2,7 @@ package io.argosy.broker.protocol.rocketmq;
 
 import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.broker.leader.quota.UserQuotaRegistry;
+import io.argosy.broker.protocol.common.ErrorStatusMapper;
 import io.argosy.proto.v2.Status;
 import io.argosy.server.listener.ClientConnection;
 import io.argosy.server.session.ClientKey;

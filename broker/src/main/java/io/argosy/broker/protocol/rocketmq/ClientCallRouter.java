@@ -5,6 +5,8 @@ import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.quota.UserQuota;
 import io.argosy.broker.leader.quota.UserQuotaRegistry;
+import io.argosy.broker.protocol.common.BrokerServices;
+import io.argosy.broker.protocol.common.ErrorStatusMapper;
 import io.argosy.proto.v2.Code;
 import io.argosy.raft.ReplicaId;
 import io.argosy.server.listener.ByteBudget;
@@ -26,6 +28,7 @@ import java.util.function.Function;
  */
 final class ClientCallRouter implements Consumer<IncomingCall> {
 
+    private final BrokerServices services;
     private final BrokerClientServer.Dependencies parts;
     private final RouteAndHeartbeatHandler localCalls;
     private final ClientIdCountLimiter newClients;
@@ -34,10 +37,12 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
     private final ConcurrentHashMap<ClientConnection, LeaderCallDispatcher> lanes = new ConcurrentHashMap<>();
 
     ClientCallRouter(
+            BrokerServices services,
             BrokerClientServer.Dependencies parts,
             RouteAndHeartbeatHandler localCalls,
             ClientIdCountLimiter newClients,
             Function<ReplicaId, RelayConnection> links) {
+        this.services = services;
         this.parts = parts;
         this.localCalls = localCalls;
         this.newClients = newClients;
@@ -63,8 +68,8 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
         // Normally a client is validated only on its first call on a connection. An anonymous client that is denied
         // access is validated on every call. It may share its connection with clients that have passed validation,
         // because a name server forwards the calls of all its clients over one connection.
-        if (identity.isRemoteDenied() || !parts.clients().touchAgain(client, connection)) {
-            Optional<BrokerError> problem = parts.rights()
+        if (identity.isRemoteDenied() || !services.clients().touchAgain(client, connection)) {
+            Optional<BrokerError> problem = services.authorizer()
                     .identityError(identity)
                     .or(() -> newClients.problem(
                             client, connection, call.headers().forwarded()));
@@ -76,7 +81,7 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
             }
             newClients.arrived(client, connection);
         }
-        Optional<UserQuota> quota = parts.quotas().of(() -> identity);
+        Optional<UserQuota> quota = services.quotas().of(() -> identity);
         if (quota.isPresent() && !quota.get().admits(connection)) {
             BrokerError rejection = quota.get().reject(Quota.CONNECTIONS);
             // Delay the rejection, because some clients retry immediately.
@@ -97,7 +102,7 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
                 && call.method() != ClientRpcMethod.NOTIFY_CLIENT_TERMINATION) {
             return;
         }
-        if (parts.rights().identityError(identity).isPresent()) {
+        if (services.authorizer().identityError(identity).isPresent()) {
             return;
         }
         if (call.method() == ClientRpcMethod.QUERY_ASSIGNMENT) {
@@ -135,11 +140,11 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
     }
 
     LeadershipView leadership() {
-        return parts.leadership();
+        return services.leadership();
     }
 
     MonotonicScheduler timers() {
-        return parts.timers();
+        return services.timers();
     }
 
     long nanoTime() {

@@ -4,7 +4,7 @@ import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.LeadershipView.View;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.session.ClientRegistry;
-import io.argosy.broker.protocol.rocketmq.BrokerClientServer.Dependencies;
+import io.argosy.broker.protocol.common.BrokerServices;
 import io.argosy.proto.v1.ClientReport;
 import io.argosy.proto.v1.ClientReportAck;
 import io.argosy.raft.ReplicaId;
@@ -44,10 +44,10 @@ final class ClientLivenessReporter {
     private boolean led;
 
     ClientLivenessReporter(
-            Dependencies dependencies, Function<ReplicaId, RelayConnection> links, Supplier<List<ReplicaId>> replicas) {
-        this.leadership = dependencies.leadership();
-        this.clients = dependencies.clients();
-        this.timers = dependencies.timers();
+            BrokerServices services, Function<ReplicaId, RelayConnection> links, Supplier<List<ReplicaId>> replicas) {
+        this.leadership = services.leadership();
+        this.clients = services.clients();
+        this.timers = services.timers();
         this.links = links;
         this.replicas = replicas;
     }

@@ -1,12 +1,19 @@
 package io.argosy.broker.protocol.rocketmq;
 
+import static io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.NoLeaderResponse.NO_MESSAGE;
+
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
-import io.argosy.broker.leader.LeaderWiring;
+import io.argosy.broker.api.MessagingApi;
+import io.argosy.broker.protocol.common.BrokerServices;
 import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.MessageFlow;
 import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.NoLeaderResponse;
+import io.argosy.broker.state.message.DeliveredMessageEncoder;
+import io.argosy.proto.v1.CallsGrpc;
+import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -25,12 +32,32 @@ public final class LeaderMethodTable {
     private LeaderMethodTable() {}
 
     /** Returns all methods that only the leader serves, keyed by gRPC method name without the service prefix. */
-    public static Map<String, LeaderOnlyRpcMethod> of(LeaderWiring layer) {
+    public static Map<String, LeaderOnlyRpcMethod> of(MessagingApi api, String brokerGroup, InstantSource clock) {
         LeaderMethodTable calls = new LeaderMethodTable();
-        ProducerRpcMethods.register(calls, layer);
-        ConsumerRpcMethods.register(calls, layer);
-        RemotingRpcMethods.register(calls, layer);
+        ProducerRpcMethods.register(calls, api);
+        RemotingRpcMethods.register(calls, api);
+
+        DeliveredMessageEncoder encoder = new DeliveredMessageEncoder(brokerGroup);
+        LeaseHandlers leases = new LeaseHandlers(api.leases(), encoder, clock);
+        calls.row(MessagingServiceGrpc.getReceiveMessageMethod(), leases::receive, MessageFlow.OUT, NO_MESSAGE);
+        calls.row(MessagingServiceGrpc.getAckMessageMethod(), leases::ack);
+        calls.row(CallsGrpc.getRenewLeasesMethod(), leases::renew);
+        calls.row(MessagingServiceGrpc.getChangeInvisibleDurationMethod(), leases::changeInvisibleDuration);
+        calls.row(MessagingServiceGrpc.getForwardMessageToDeadLetterQueueMethod(), leases::deadLetter);
+
+        PullHandlers pulls = new PullHandlers(api.pulls(), api.offsets(), encoder);
+        calls.row(MessagingServiceGrpc.getPullMessageMethod(), pulls::pull, MessageFlow.OUT, NoLeaderResponse.REPEAT);
+        calls.row(MessagingServiceGrpc.getUpdateOffsetMethod(), pulls::updateOffset);
+        calls.row(MessagingServiceGrpc.getGetOffsetMethod(), pulls::getOffset);
+        calls.row(MessagingServiceGrpc.getQueryOffsetMethod(), pulls::queryOffset);
+        calls.row(CallsGrpc.getShareQueuesMethod(), new AssignmentHandler(api.assignments()));
         return Map.copyOf(calls.rows);
+    }
+
+    /** Returns the same methods, with the users' rate quotas applied. */
+    public static Map<String, LeaderOnlyRpcMethod> withQuotas(BrokerServices services) {
+        var methods = of(services.api(), services.group(), services.clock());
+        return RpcQuotaThrottler.of(methods, services.quotas(), services.timers(), services.throttledBytesMax());
     }
 
     <Q> void row(MethodDescriptor<Q, ?> method, LeaderRpcHandler.OfRequest<Q> answers) {

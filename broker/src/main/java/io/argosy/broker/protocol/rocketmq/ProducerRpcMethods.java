@@ -15,7 +15,8 @@ import io.argosy.broker.api.EndTransactionApi.EndRequest;
 import io.argosy.broker.api.EndTransactionApi.Resolution;
 import io.argosy.broker.api.EndTransactionApi.TicketRange;
 import io.argosy.broker.api.EndTransactionApi.TransactionEnd;
-import io.argosy.broker.leader.LeaderWiring;
+import io.argosy.broker.api.MessagingApi;
+import io.argosy.broker.protocol.common.ErrorStatusMapper;
 import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.MessageFlow;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler.OfRequest;
 import io.argosy.proto.v1.CallsGrpc;
@@ -42,12 +43,12 @@ public final class ProducerRpcMethods {
 
     private ProducerRpcMethods() {}
 
-    static void register(LeaderMethodTable calls, LeaderWiring layer) {
-        calls.rowOfBytes(getSendMessageMethod(), new SendHandler(layer.publisher()), MessageFlow.IN, SEND_AGAIN);
-        calls.row(CallsGrpc.getSendTogetherMethod(), sendTogether(layer.atomicPublisher()), MessageFlow.IN, REPEAT);
-        calls.row(MessagingServiceGrpc.getRecallMessageMethod(), recallMessage(layer.delayedMessages()));
-        calls.row(MessagingServiceGrpc.getEndTransactionMethod(), endTransaction(layer.transactions()));
-        calls.row(CallsGrpc.getEndTransactionsMethod(), endTransactions(layer.transactions()));
+    static void register(LeaderMethodTable calls, MessagingApi api) {
+        calls.rowOfBytes(getSendMessageMethod(), new SendHandler(api.publisher()), MessageFlow.IN, SEND_AGAIN);
+        calls.row(CallsGrpc.getSendTogetherMethod(), sendTogether(api.atomicPublisher()), MessageFlow.IN, REPEAT);
+        calls.row(MessagingServiceGrpc.getRecallMessageMethod(), recallMessage(api.delayedMessages()));
+        calls.row(MessagingServiceGrpc.getEndTransactionMethod(), endTransaction(api.transactions()));
+        calls.row(CallsGrpc.getEndTransactionsMethod(), endTransactions(api.transactions()));
     }
 
     public static OfRequest<SendTogetherRequest> sendTogether(AtomicPublisher publisher) {

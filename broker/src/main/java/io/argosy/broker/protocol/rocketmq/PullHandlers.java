@@ -15,6 +15,7 @@ import io.argosy.broker.api.PullByOffsetApi.PullMode;
 import io.argosy.broker.api.PullByOffsetApi.PullRequest;
 import io.argosy.broker.api.PullByOffsetApi.PullResult;
 import io.argosy.broker.api.QueueName;
+import io.argosy.broker.protocol.common.ErrorStatusMapper;
 import io.argosy.broker.state.message.DeliveredMessageEncoder;
 import io.argosy.proto.v2.GetOffsetRequest;
 import io.argosy.proto.v2.GetOffsetResponse;

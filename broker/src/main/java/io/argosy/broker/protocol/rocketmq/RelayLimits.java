@@ -29,4 +29,8 @@ public record RelayLimits(
             Duration.ofMillis(10),
             Duration.ofMillis(40),
             Duration.ofSeconds(5));
+
+    public RelayLimits withHeldBytesMax(long bytes) {
+        return new RelayLimits(holdMax, deadlineMargin, bytes, pauseMin, pauseMax, leaderlessMax);
+    }
 }

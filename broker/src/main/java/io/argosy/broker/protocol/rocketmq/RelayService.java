@@ -7,6 +7,7 @@ import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.core.SerialRunner;
 import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.protocol.common.BrokerServices;
 import io.argosy.proto.v1.ClientReport;
 import io.argosy.proto.v1.ClientReportAck;
 import io.argosy.proto.v1.RefusedClient;
@@ -64,7 +65,8 @@ final class RelayService extends RelayGrpc.RelayImplBase {
     /** The estimated memory of a call in addition to its request bytes. */
     private static final int OVERHEAD_BYTES = 512;
 
-    private final BrokerClientServer.Dependencies parts;
+    private final BrokerServices services;
+    private final Map<String, LeaderOnlyRpcMethod> methods;
     private final ClientRejectionCache rejected;
     private final TransactionCheckDispatcher questions;
     private final LeadershipView leadership;
@@ -74,16 +76,18 @@ final class RelayService extends RelayGrpc.RelayImplBase {
     private final Set<InboundStream> streams = ConcurrentHashMap.newKeySet();
 
     RelayService(
-            BrokerClientServer.Dependencies parts,
+            BrokerServices services,
+            Map<String, LeaderOnlyRpcMethod> methods,
             ClientRejectionCache rejected,
             TransactionCheckDispatcher questions) {
-        this.parts = parts;
+        this.services = services;
+        this.methods = methods;
         this.rejected = rejected;
         this.questions = questions;
-        this.leadership = parts.leadership();
-        this.clients = parts.clients();
-        this.timers = parts.timers();
-        this.limits = parts.clientLimits();
+        this.leadership = services.leadership();
+        this.clients = services.clients();
+        this.timers = services.timers();
+        this.limits = services.limits();
         leadership.onChange(() -> timers.schedule(0, () -> streams.forEach(InboundStream::drain)));
     }
 
@@ -271,7 +275,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                 sink.notLeader();
                 return;
             }
-            LeaderOnlyRpcMethod called = parts.leaderCalls().get(request.getMethod());
+            LeaderOnlyRpcMethod called = methods.get(request.getMethod());
             if (called == null) {
                 // The follower forwarded a method that this leader does not know, so the two run different versions.
                 sink.fail(Status.UNIMPLEMENTED.withDescription("the leader does not know " + request.getMethod()));
@@ -281,7 +285,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             String client = ClientKey.of(identity, caller.getClientId());
             if (!clients.touchAgain(client, this)) {
                 // Check the client's identity again, because followers of older versions forward unauthenticated calls.
-                Optional<BrokerError> nonMember = parts.rights().identityError(identity);
+                Optional<BrokerError> nonMember = services.authorizer().identityError(identity);
                 if (nonMember.isPresent()) {
                     limits.countIfSend(
                             request.getMethod(), nonMember.get().code().name());
@@ -472,7 +476,8 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         public List<ByteString> errorResponses(io.argosy.proto.v2.Status status) {
             return ClientRpcMethod.named(request.getMethod())
                     .orElseThrow()
-                    .errorResponse(status, request.getRequest(), parts.clock().instant());
+                    .errorResponse(
+                            status, request.getRequest(), services.clock().instant());
         }
 
         @Override

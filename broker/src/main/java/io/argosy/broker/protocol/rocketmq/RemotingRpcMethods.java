@@ -6,11 +6,11 @@ import io.argosy.broker.api.DeadLetterWriteApi;
 import io.argosy.broker.api.DeadLetterWriteApi.CopyRequest;
 import io.argosy.broker.api.GroupMembershipApi;
 import io.argosy.broker.api.GroupMembershipApi.WatchRequest;
+import io.argosy.broker.api.MessagingApi;
 import io.argosy.broker.api.QueueLockApi;
 import io.argosy.broker.api.QueueLockApi.LockRequest;
 import io.argosy.broker.api.QueueName;
 import io.argosy.broker.api.TopicCreator;
-import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.MessageFlow;
 import io.argosy.proto.v1.BuryCopyRequest;
 import io.argosy.proto.v1.BuryCopyResponse;
@@ -34,11 +34,11 @@ public final class RemotingRpcMethods {
 
     private RemotingRpcMethods() {}
 
-    static void register(LeaderMethodTable calls, LeaderWiring layer) {
-        calls.row(ClassicGrpc.getWatchMembersMethod(), watchMembers(layer.members()));
-        calls.row(ClassicGrpc.getLockQueuesMethod(), lockQueues(layer.queueLocks()));
-        calls.row(ClassicGrpc.getEnsureTopicMethod(), ensureTopic(layer.ensureTopic()));
-        calls.row(ClassicGrpc.getBuryCopyMethod(), buryCopy(layer.deadLetters()), MessageFlow.IN, REPEAT);
+    static void register(LeaderMethodTable calls, MessagingApi api) {
+        calls.row(ClassicGrpc.getWatchMembersMethod(), watchMembers(api.members()));
+        calls.row(ClassicGrpc.getLockQueuesMethod(), lockQueues(api.queueLocks()));
+        calls.row(ClassicGrpc.getEnsureTopicMethod(), ensureTopic(api.topicCreator()));
+        calls.row(ClassicGrpc.getBuryCopyMethod(), buryCopy(api.deadLetters()), MessageFlow.IN, REPEAT);
     }
 
     /** Returns the handler of the WatchMembers RPC, a long poll for changes to the members of a consumer group. */

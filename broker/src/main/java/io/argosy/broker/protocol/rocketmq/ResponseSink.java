@@ -5,6 +5,7 @@ import com.google.protobuf.MessageLite;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.PendingRequest;
+import io.argosy.broker.protocol.common.ErrorStatusMapper;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Status;
 import io.argosy.wire.protocol.Statuses;

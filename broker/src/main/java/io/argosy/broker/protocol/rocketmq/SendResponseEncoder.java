@@ -5,6 +5,7 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import io.argosy.broker.api.Publisher.MessageResult;
 import io.argosy.broker.api.Publisher.SendResult;
+import io.argosy.broker.protocol.common.ErrorStatusMapper;
 import io.argosy.proto.v2.Code;
 import io.argosy.wire.batch.MessageGroupPartitioner;
 import io.argosy.wire.protocol.Statuses;

@@ -2,28 +2,19 @@ package io.argosy.broker.protocol.stream;
 
 import static io.argosy.broker.leader.quota.UserQuotaRegistry.REJECT_DELAY_NANOS;
 
-import io.argosy.broker.api.BatchLocatorApi;
-import io.argosy.broker.api.BatchLocatorApi.Bounds;
-import io.argosy.broker.api.BatchLocatorApi.Cursor;
-import io.argosy.broker.api.BatchLocatorApi.Lookup;
+import io.argosy.broker.api.BatchReader;
+import io.argosy.broker.api.BatchReader.Bounds;
+import io.argosy.broker.api.BatchReader.Cursor;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.QueueName;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.quota.TrafficDirection;
 import io.argosy.broker.leader.quota.UserQuota;
 import io.argosy.broker.leader.quota.UserQuota.Exhaustion;
-import io.argosy.broker.log.MessageLog;
-import io.argosy.broker.protocol.rocketmq.ErrorStatusMapper;
-import io.argosy.broker.state.queue.ConsecutiveMessageRange;
-import io.argosy.broker.state.queue.SavedRowCursor;
-import io.argosy.broker.state.saved.SavedRow;
+import io.argosy.broker.protocol.common.ErrorStatusMapper;
 import io.argosy.broker.state.store.StoreClosedException;
 import io.argosy.proto.v1.FetchRequest;
 import io.argosy.proto.v2.Code;
-import io.argosy.raft.LogEntry;
-import io.argosy.raft.RaftNode.CorruptEntryException;
-import io.argosy.raft.RaftNode.NotCommittedException;
-import io.argosy.raft.RaftNode.TrimmedException;
 import io.argosy.wire.name.ResourceNames;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -70,13 +61,16 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
      */
     private static final long MEMORY_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    private static final int RUNS_MIN = 8;
-    private static final int RUNS_MAX = 1024;
+    /** The maximum number of pending requests: one for each queue that a client may read. */
+    private static final int REQUESTS_MAX = 1 << 16;
+
+    private static final long WAIT_MILLIS_MAX = 30_000;
 
     private final FetchService fetching;
     private final ServerCall<FetchRequest, OutboundFetchResponse> call;
     private final StreamClientIdentity caller;
-    private final BatchLocatorApi reads;
+    private final BatchReader reads;
+    private final BatchReader.Session session;
     private final MonotonicScheduler timers;
 
     // Guarded by this. gRPC's threads, the applier, timers and workers each hold the lock only briefly.
@@ -98,22 +92,10 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private long timerAtNanos = Long.MAX_VALUE;
     private Optional<MonotonicScheduler.Handle> timer = Optional.empty();
 
-    // Only the worker thread that currently serves this stream writes the following fields. The stream's lock makes the
-    // writes visible to the next worker.
-    /** Whether the last response was read from disk, so that the next request runs on a disk thread. */
-    private volatile boolean onDisk;
-    /** Whether the request that was just served read from disk. */
-    private boolean readDisk;
-    /**
-     * The moving average of the bytes that one log entry contributes to a response. It is used to estimate how many
-     * entries the next response needs.
-     */
-    private int runBytes = 16 << 10;
-
-    private final class Request implements ParkedFetchRegistry.Waiter {
+    private final class Request {
         final FetchRequest ask;
         final long waitUntilNanos;
-        int parkedTopicId;
+        Runnable cancelWait = () -> {};
 
         // Only the worker that serves the request accesses the following fields.
         Optional<UserQuota> quota = Optional.empty();
@@ -122,14 +104,11 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
 
         Request(FetchRequest ask, long nowNanos) {
             this.ask = ask;
-            long waitMillis = Math.min(
-                    Integer.toUnsignedLong(ask.getWaitMillis()),
-                    fetching.config().waitMax().toMillis());
+            long waitMillis = Math.min(Integer.toUnsignedLong(ask.getWaitMillis()), WAIT_MILLIS_MAX);
             this.waitUntilNanos = nowNanos + TimeUnit.MILLISECONDS.toNanos(waitMillis);
         }
 
-        @Override
-        public void wake() {
+        void wake() {
             if (unpark(this)) {
                 schedule();
             }
@@ -141,8 +120,9 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         this.fetching = fetching;
         this.call = call;
         this.caller = caller;
-        this.timers = fetching.leading().timers();
-        this.reads = fetching.leading().batchReads();
+        this.timers = fetching.services().timers();
+        this.reads = fetching.services().batchReader();
+        this.session = reads.openSession();
         this.memory =
                 new FetchMemoryAccount(caller.connection(), caller.identity().user());
     }
@@ -163,9 +143,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
                 return;
             }
             ready.add(request);
-            inboundPaused = !memory.addRequest(request.ask)
-                    || ready.size() + parked.size() + slowed
-                            >= fetching.config().requestsMax();
+            inboundPaused = !memory.addRequest(request.ask) || ready.size() + parked.size() + slowed >= REQUESTS_MAX;
             if (!inboundPaused) {
                 call.request(1);
             }
@@ -227,17 +205,13 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             memory.releaseRequests();
             timer.ifPresent(MonotonicScheduler.Handle::cancel);
         }
-        waiting.forEach(request -> fetching.waiting().remove(request.parkedTopicId, request.ask.getQueueId(), request));
+        waiting.forEach(request -> request.cancelWait.run());
         releaseUnread(held);
+        session.close();
         fetching.closed(this);
     }
 
     // The following methods may run on any thread.
-
-    /** Returns whether the stream is reading a backlog from disk. */
-    boolean isOnDisk() {
-        return onDisk;
-    }
 
     /** Ends the stream without further responses. The client then opens a new stream, possibly at another replica. */
     void end() {
@@ -248,15 +222,13 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     }
 
     void schedule() {
-        boolean disk;
         synchronized (this) {
             if (running || (ready.isEmpty() && !ending)) {
                 return;
             }
             running = true;
-            disk = onDisk;
         }
-        fetching.execute(disk, this::run);
+        session.execute(this::run);
     }
 
     private synchronized boolean unpark(Request request) {
@@ -270,8 +242,6 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     // The following methods run on worker threads, and only one worker serves a stream at a time.
 
     private void run() {
-        long begunNanos = timers.nanoTime();
-        boolean tired = false;
         boolean again = true;
         boolean close = false;
         for (int turn = 0; turn < TURNS_MAX; turn++) {
@@ -288,31 +258,23 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
                 }
                 next = ready.removeFirst();
             }
-            boolean served = serve(next);
-            tired |= readDisk;
-            if (!served) {
+            if (!serve(next)) {
                 synchronized (this) {
                     ready.addFirst(next);
-                    onDisk = true;
                     break;
                 }
             }
         }
-        boolean disk;
         synchronized (this) {
             if (again) {
                 close = ending && !ended;
                 ended |= close;
             }
-            disk = onDisk;
         }
         if (close) {
             call.close(Status.OK, new Metadata());
         } else if (again) {
-            fetching.execute(disk, this::run);
-        }
-        if (tired) {
-            fetching.pause(timers.nanoTime() - begunNanos);
+            session.execute(this::run);
         }
     }
 
@@ -341,15 +303,14 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
      * request needs a disk read and must be repeated on a disk thread.
      */
     private boolean serve(Request request) {
-        readDisk = false;
         FetchRequest ask = request.ask;
         try {
             QueueName queue = new QueueName(caller.fullName(ask.getTopic()), ask.getQueueId());
-            Cursor cursor = reads.open(caller, queue, ask.getTopic(), ask.getOffset());
+            Cursor cursor = session.open(caller, queue, ask.getTopic(), ask.getOffset());
             if (reads.isPaused(group(ask))) {
                 return paused(request);
             }
-            request.quota = fetching.quotas().of(caller);
+            request.quota = fetching.services().quotas().of(caller);
             long nowNanos = timers.nanoTime();
             Optional<Exhaustion> usedUp = request.quota.flatMap(
                     quota -> quota.exhausted(TrafficDirection.OUT, caller.connection(), nowNanos));
@@ -435,88 +396,40 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         FetchRequest ask = request.ask;
         int bytesMax =
                 Math.min(ask.getBytesMax() <= 0 ? Integer.MAX_VALUE : ask.getBytesMax(), fetching.responseBytesMax());
-        Lookup lookup = cursor.locate(Math.max(RUNS_MIN, Math.min(RUNS_MAX, bytesMax / runBytes + RUNS_MIN)));
-        if (lookup.error().isPresent()) {
-            return reject(request, lookup);
+        var response = new OutboundFetchResponse.Builder(caller.fullName(ask.getTopic()), group(ask));
+        BatchReader.Result result = cursor.read(bytesMax, response).orElse(null);
+        if (result == null) {
+            return false;
         }
-        if (lookup.runs().isEmpty()) {
-            return park(request, cursor, lookup.bounds());
+        long nextOffset = result.nextOffset();
+        if (result.error().isPresent()) {
+            BrokerError error = result.error().get();
+            return sendEmpty(request, ErrorStatusMapper.code(error.code()), error.text(), nextOffset, result.bounds());
         }
-        try {
-            return read(request, cursor, lookup, bytesMax);
-        } catch (TrimmedException | CorruptEntryException | NotCommittedException e) {
-            // The queue index may point to log entries that this replica cannot read, for example while it installs a
-            // snapshot.
-            return reject(request, cursor.unreadable());
+        if (response.isEmpty()) {
+            return park(request, cursor, result.bounds());
         }
+        int bytes = response.payloadBytes();
+        request.quota.ifPresent(
+                quota -> quota.take(TrafficDirection.OUT, nextOffset - ask.getOffset(), bytes, timers.nanoTime()));
+        fetching.sent(bytes, result.fromDisk());
+        return send(request, response.build(ask.getCorrelation(), nextOffset, result.bounds()));
     }
 
     private boolean reject(Request request, Code code, String text) {
         return sendEmpty(request, code, text, 0, Bounds.NONE);
     }
 
-    private boolean reject(Request request, Lookup lookup) {
-        BrokerError error = lookup.error().orElseThrow();
-        return sendEmpty(
-                request, ErrorStatusMapper.code(error.code()), error.text(), lookup.nextOffset(), lookup.bounds());
-    }
-
     private boolean sendEmpty(Request request, Code code, String text, long nextOffset, Bounds bounds) {
-        return send(
-                request, OutboundFetchResponse.empty(request.ask.getCorrelation(), code, text, nextOffset, bounds), 0);
-    }
-
-    private boolean read(Request request, Cursor cursor, Lookup lookup, int bytesMax) {
-        FetchRequest ask = request.ask;
-        List<ConsecutiveMessageRange> runs = lookup.runs();
-        MessageLog reader = fetching.leading().log();
-        var answer = new OutboundFetchResponse.Builder(caller.fullName(ask.getTopic()), group(ask));
-        FetchDiskReader disk = new FetchDiskReader(
-                runs, fetching.sharedEntries(), indexes -> reader.readScattered(indexes, fetching.readBuffer()));
-        SavedRowCursor saved = new SavedRowCursor(
-                fetching.leading().state().saved(), cursor.topicId(), ask.getQueueId(), runs, bytesMax);
-        boolean fromDisk = false;
-        while (answer.runs() < runs.size() && (answer.isEmpty() || answer.payloadBytes() < bytesMax)) {
-            ConsecutiveMessageRange run = runs.get(answer.runs());
-            Optional<LogEntry> entry = reader.cached(run.logIndex());
-            Optional<SavedRow> row = Optional.empty();
-            if (entry.isEmpty() && onDisk) {
-                fromDisk = true;
-                row = saved.rowOf(run);
-                entry = row.isPresent() ? Optional.empty() : disk.entryOf(answer.runs());
-            }
-            boolean added = row.isPresent()
-                    ? answer.add(run, row.get().payload(), bytesMax)
-                    : entry.isPresent() && answer.add(run, entry.get(), bytesMax);
-            if (!added) {
-                break;
-            }
-        }
-        if (answer.isEmpty()) {
-            return false; // The first entry is not in memory, and this thread must not read the disk.
-        }
-        onDisk = fromDisk;
-        runBytes = Math.max(1, (3 * runBytes + answer.payloadBytes() / answer.runs()) / 4);
-        long messages = answer.nextOffset() - ask.getOffset();
-        if (fromDisk) {
-            readDisk = true;
-            fetching.sentFromDisk(answer.payloadBytes(), messages);
-        }
-        request.quota.ifPresent(
-                quota -> quota.take(TrafficDirection.OUT, messages, answer.payloadBytes(), timers.nanoTime()));
-        cursor.sent(answer.nextOffset());
-        return send(request, answer.build(ask.getCorrelation(), lookup.bounds()), answer.payloadBytes());
+        return send(request, OutboundFetchResponse.empty(request.ask.getCorrelation(), code, text, nextOffset, bounds));
     }
 
     private boolean park(Request request, Cursor cursor, Bounds bounds) {
-        int topicId = cursor.topicId();
         FetchRequest ask = request.ask;
         long leftNanos = request.waitUntilNanos - timers.nanoTime();
         if (leftNanos <= 0) {
             return sendEmpty(request, Code.MESSAGE_NOT_FOUND, "no message arrived in time", ask.getOffset(), bounds);
         }
-        request.parkedTopicId = topicId;
-        onDisk = false; // Switch back to the threads that serve from memory, because the next messages are cached.
         synchronized (this) {
             if (ended) {
                 return true;
@@ -524,17 +437,16 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             parked.add(request);
             armTimer(request.waitUntilNanos, leftNanos);
         }
-        fetching.waiting().add(topicId, ask.getQueueId(), request);
-        boolean came = cursor.isReady();
+        Runnable cancelWait = cursor.awaitAppend(request::wake);
         synchronized (this) {
             // Leave the request waiting for new messages. The exceptions are that a message has arrived, or the request
             // has timed out, since the registration above.
-            if (!came && parked.contains(request)) {
+            if (parked.contains(request)) {
+                request.cancelWait = cancelWait;
                 return true;
             }
         }
-        fetching.waiting().remove(topicId, ask.getQueueId(), request);
-        unpark(request);
+        cancelWait.run();
         return true;
     }
 
@@ -573,13 +485,12 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
                 armTimer(nowNanos + nextNanos, nextNanos);
             }
         }
-        late.forEach(request -> fetching.waiting().remove(request.parkedTopicId, request.ask.getQueueId(), request));
+        late.forEach(request -> request.cancelWait.run());
         schedule();
     }
 
-    private boolean send(Request request, OutboundFetchResponse answer, int payloadBytes) {
+    private boolean send(Request request, OutboundFetchResponse answer) {
         call.sendMessage(answer);
-        fetching.sent(payloadBytes);
         synchronized (this) {
             if (ended) {
                 return true;

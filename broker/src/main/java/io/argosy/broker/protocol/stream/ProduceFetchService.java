@@ -3,9 +3,11 @@ package io.argosy.broker.protocol.stream;
 import static io.argosy.proto.v1.BulkGrpc.getFetchMethod;
 import static io.argosy.wire.bulk.ProduceFetchRpcDescriptors.PRODUCE_SERVER;
 
-import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.core.MonotonicScheduler;
-import io.argosy.broker.protocol.rocketmq.LongLivedStreamService;
+import io.argosy.broker.protocol.common.BrokerServices;
+import io.argosy.broker.protocol.common.ClientProtocol;
+import io.argosy.broker.protocol.common.ProtocolMetrics;
+import io.argosy.broker.protocol.common.ProtocolMetrics.RequestMeter;
 import io.argosy.broker.protocol.stream.OutboundFetchResponse.Marshaller;
 import io.argosy.proto.v1.BulkGrpc;
 import io.argosy.proto.v1.FetchRequest;
@@ -14,8 +16,8 @@ import io.argosy.proto.v1.ProduceResponse;
 import io.argosy.raft.ReplicaId;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.server.listener.ClientConnection;
-import io.argosy.server.listener.ClientLimits;
 import io.argosy.server.listener.DecompressionRateLimiter;
+import io.argosy.server.process.ComponentLifecycle;
 import io.argosy.wire.bulk.InboundProduceRequest;
 import io.argosy.wire.protocol.ClientHeaders;
 import io.argosy.wire.route.RouteSource.Replica;
@@ -30,10 +32,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Supplier;
 
 /** The gRPC service for Produce and Fetch streams. It also holds the state that all Produce streams share. */
-public final class ProduceFetchService implements LongLivedStreamService {
+public final class ProduceFetchService implements ClientProtocol {
 
     private static final MethodDescriptor<FetchRequest, OutboundFetchResponse> FETCH = getFetchMethod().toBuilder(
                     getFetchMethod().getRequestMarshaller(), new Marshaller())
@@ -49,18 +50,10 @@ public final class ProduceFetchService implements LongLivedStreamService {
     private static final Metadata.Key<String> CLIENT_ADDRESS =
             Metadata.Key.of("x-argosy-client-address", Metadata.ASCII_STRING_MARSHALLER);
 
-    private static final int SLOWED_PARTS = 8;
-
+    private final BrokerServices services;
     private final FetchService fetching;
-    private final LeaderWiring layer;
-
-    private final ReplicaId self;
-    private final Supplier<List<Replica>> replicas;
     private final ProduceRelayConnections relays;
-
-    private final ProduceMeter meter;
-
-    private final ClientLimits limits;
+    private final RequestMeter meter;
     private final ProduceLimits streamLimits;
     private final ByteBudget requests;
     private final AtomicLong inFlightBytes = new AtomicLong();
@@ -69,31 +62,27 @@ public final class ProduceFetchService implements LongLivedStreamService {
     private final Set<ProduceStream> streams = ConcurrentHashMap.newKeySet();
     private volatile boolean ending;
 
-    /**
-     * @param replicas supplies the client addresses of all replicas, for redirects to the leader
-     * @param limits the memory limits, which are shared with all other calls
-     */
-    public ProduceFetchService(
-            FetchService fetching,
-            ReplicaId self,
-            Supplier<List<Replica>> replicas,
-            ProduceRelayConnections relays,
-            ClientLimits limits,
-            ProduceLimits streamLimits,
-            ProduceMeter meter) {
-        this.fetching = fetching;
-        this.layer = fetching.leading();
-        this.self = self;
-        this.replicas = replicas;
-        this.relays = relays;
-        this.meter = meter;
-        this.limits = limits;
+    /** Returns the entry point of the streaming protocol. */
+    public static Factory factory(ProduceLimits limits) {
+        return (services, lifecycle) -> new ProduceFetchService(services, limits, lifecycle);
+    }
+
+    private ProduceFetchService(BrokerServices services, ProduceLimits streamLimits, ComponentLifecycle lifecycle) {
+        this.services = services;
+        this.fetching = new FetchService(services);
+        this.relays = lifecycle.add("produce relays", new ProduceRelayConnections(services.peers(), services.prover()));
         this.streamLimits = streamLimits;
-        this.requests = limits.requests();
-        MonotonicScheduler timers = layer.timers();
+        this.requests = services.limits().requests();
+        ProtocolMetrics metrics = services.metrics();
+        this.meter = metrics.requests("Produce");
+        metrics.gauge(
+                "argosy.produce.bytes",
+                "Bytes of batches from Argosy Java producers that are not acknowledged yet",
+                inFlightBytes::get);
+        MonotonicScheduler timers = services.timers();
         this.owners = new ProducerIdOwnership(timers::nanoTime);
         this.expansions = new DecompressionRateLimiter(timers::nanoTime);
-        layer.leadership().onChange(() -> timers.schedule(0, () -> streams.forEach(ProduceStream::drain)));
+        services.leadership().onChange(() -> timers.schedule(0, () -> streams.forEach(ProduceStream::drain)));
     }
 
     @Override
@@ -112,22 +101,21 @@ public final class ProduceFetchService implements LongLivedStreamService {
                 .build();
     }
 
-    /**
-     * Returns the service that receives the Produce streams that followers forward. It belongs on the peer port, which
-     * authenticates the follower. The client is authenticated here, by its own headers.
-     */
-    public ServerServiceDefinition relayService() {
-        return ServerServiceDefinition.builder(ProduceRelayGrpc.SERVICE_NAME)
+    /** The peer port authenticates the follower. The client is authenticated here, by its own headers. */
+    @Override
+    public List<ServerServiceDefinition> relayServices() {
+        return List.of(ServerServiceDefinition.builder(ProduceRelayGrpc.SERVICE_NAME)
                 .addMethod(FORWARDED_PRODUCE, (call, headers) -> {
                     String address = Objects.requireNonNullElse(headers.get(CLIENT_ADDRESS), "");
-                    return open(call, fetching.caller(ClientConnection.forwarded(limits, address), headers), true);
+                    ClientConnection connection = ClientConnection.forwarded(services.limits(), address);
+                    return open(call, fetching.caller(connection, headers), true);
                 })
-                .build();
+                .build());
     }
 
     private ProduceStream open(
             ServerCall<InboundProduceRequest, ProduceResponse> call, StreamClientIdentity caller, boolean forwarded) {
-        ProduceStream stream = new ProduceStream(call, caller, forwarded, this, layer, fetching.quotas());
+        ProduceStream stream = new ProduceStream(call, caller, forwarded, this, services);
         streams.add(stream);
         stream.open();
         if (ending) {
@@ -146,11 +134,9 @@ public final class ProduceFetchService implements LongLivedStreamService {
         forwarder.open(relays.authenticated(forwarder.leader()), headers);
     }
 
-    /**
-     * Starts a graceful shutdown: every stream, including any opened later, ends as soon as it has no request in
-     * flight.
-     */
-    public void end() {
+    /** Ends every stream, including any opened later, as soon as it has no request in flight. */
+    @Override
+    public void shutDown() {
         ending = true;
         endStreams();
     }
@@ -161,27 +147,27 @@ public final class ProduceFetchService implements LongLivedStreamService {
         fetching.endStreams();
     }
 
-    /** Returns the total bytes of the produce requests that have been received but not yet answered, for metrics. */
-    public long inFlightBytes() {
-        return inFlightBytes.get();
-    }
-
     void ended(ProduceStream stream) {
         streams.remove(stream);
     }
 
     /** Returns the leader's client address; empty while no leader is known. */
     String leaderAddress() {
-        return layer.leadership().view().leader().flatMap(this::clientAddress).orElse("");
+        return services.leadership()
+                .view()
+                .leader()
+                .flatMap(this::clientAddress)
+                .orElse("");
     }
 
     /** Returns whether clients reach the given replica and this one at the same address, that of a load balancer. */
     boolean sharesAddressWith(ReplicaId other) {
-        return clientAddress(other).equals(clientAddress(self));
+        return clientAddress(other).equals(clientAddress(services.self()));
     }
 
     private Optional<String> clientAddress(ReplicaId id) {
-        return replicas.get().stream()
+        return services.routes().ownGroups().stream()
+                .flatMap(group -> group.replicas().stream())
                 .filter(replica -> replica.id() == id.value())
                 .findFirst()
                 .map(Replica::clientAddress);
@@ -195,19 +181,15 @@ public final class ProduceFetchService implements LongLivedStreamService {
         return expansions;
     }
 
-    /**
-     * Returns how many bytes of one user's requests may wait for a rate quota. The limit keeps a throttled user from
-     * taking the request memory of other users.
-     */
-    public long throttledBytesMax() {
-        return Math.min(streamLimits.streamBytesMax(), requests.max() / SLOWED_PARTS);
+    long throttledBytesMax() {
+        return Math.min(streamLimits.streamBytesMax(), services.throttledBytesMax());
     }
 
     ProduceLimits streamLimits() {
         return streamLimits;
     }
 
-    ProduceMeter meter() {
+    RequestMeter meter() {
         return meter;
     }
 

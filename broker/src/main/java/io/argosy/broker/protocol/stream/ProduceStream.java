@@ -5,15 +5,14 @@ import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.PendingRequest;
-import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.core.LeadershipView.View;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.core.SerialRunner;
 import io.argosy.broker.leader.quota.TrafficDirection;
 import io.argosy.broker.leader.quota.UserQuota;
 import io.argosy.broker.leader.quota.UserQuota.Exhaustion;
-import io.argosy.broker.leader.quota.UserQuotaRegistry;
-import io.argosy.broker.protocol.rocketmq.ErrorStatusMapper;
+import io.argosy.broker.protocol.common.BrokerServices;
+import io.argosy.broker.protocol.common.ErrorStatusMapper;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.ProduceOutcome;
 import io.argosy.proto.v1.ProduceResponse;
@@ -61,8 +60,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     private final boolean forwarded;
 
     private final ProduceFetchService service;
-    private final LeaderWiring layer;
-    private final UserQuotaRegistry quotas;
+    private final BrokerServices broker;
     private final SerialRunner steps = new SerialRunner(this, this::nextStep);
 
     // Guarded by this. Network threads, the applier and timers all use the stream, and a gRPC call is not thread-safe.
@@ -108,15 +106,13 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             StreamClientIdentity caller,
             boolean forwarded,
             ProduceFetchService service,
-            LeaderWiring layer,
-            UserQuotaRegistry quotas) {
+            BrokerServices broker) {
         this.call = call;
         this.caller = caller;
         this.forwarded = forwarded;
         this.chargedUser = caller.identity().user();
         this.service = service;
-        this.layer = layer;
-        this.quotas = quotas;
+        this.broker = broker;
     }
 
     synchronized void open() {
@@ -129,7 +125,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         int sizeBytes = in.bytes().length;
         caller.connection().enableLargeFramesFor(chargedUser, sizeBytes);
         Request request =
-                new Request(in, caller.fullName(in.topic()), layer.timers().nanoTime(), ProduceResponse.newBuilder());
+                new Request(in, caller.fullName(in.topic()), broker.timers().nanoTime(), ProduceResponse.newBuilder());
         synchronized (this) {
             if (ended) {
                 return;
@@ -173,7 +169,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     }
 
     private Optional<Runnable> nextStep() {
-        View view = layer.leadership().view();
+        View view = broker.leadership().view();
         ProduceForwarder old = forwarder;
         // Close the stream to the old leader only once a new one is known, because the old one may still respond until
         // then.
@@ -189,13 +185,13 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             stopHolding();
             return Optional.empty();
         }
-        long nowNanos = layer.timers().nanoTime();
+        long nowNanos = broker.timers().nanoTime();
         long holdNanos = first.arrivalNanos + service.streamLimits().holdMax().toNanos() - nowNanos;
         if (!view.self() && view.leader().isEmpty() && holdNanos > 0) {
             hold(holdNanos);
             return Optional.empty();
         }
-        Optional<UserQuota> quota = view.self() ? quotas.of(caller) : Optional.empty();
+        Optional<UserQuota> quota = view.self() ? broker.quotas().of(caller) : Optional.empty();
         if (quota.isPresent()) {
             return withinQuota(quota.get(), first, holdNanos, nowNanos);
         }
@@ -221,7 +217,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             if (opens) {
                 service.connect(current, caller);
             }
-            Optional<UserQuota> quota = quotas.of(caller);
+            Optional<UserQuota> quota = broker.quotas().of(caller);
             if (quota.isPresent() && !quota.get().admits(caller.connection())) {
                 BrokerError error = quota.get().reject(Quota.CONNECTIONS);
                 endAll(request, batch -> batch.reject(error));
@@ -286,7 +282,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
 
     private void hold(long nanos) {
         if (holdTimer == null) {
-            holdTimer = layer.timers().schedule(nanos, this::holdOver);
+            holdTimer = broker.timers().schedule(nanos, this::holdOver);
         }
     }
 
@@ -315,7 +311,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             return;
         }
         int count = request.in.batches().size();
-        BatchPublisher.Writer publishing = layer.batchPublisher().begin(caller, request.topic, count);
+        BatchPublisher.Writer publishing = broker.api().batchPublisher().begin(caller, request.topic, count);
         for (int ordinal = 0; ordinal < count; ordinal++) {
             publish(request, ordinal, publishing);
         }
@@ -453,7 +449,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             if (by != 0 && by != producer) {
                 claimProducer(by);
             }
-            Optional<TopicView> topic = layer.state().topics().topic(request.topic);
+            Optional<TopicView> topic = broker.topics().topic(request.topic);
             respond(
                     request,
                     ProduceOutcome.newBuilder()
@@ -527,7 +523,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     }
 
     private void meter(Request request, ProduceOutcome outcome) {
-        service.meter().answered(outcome.getCode(), layer.timers().nanoTime() - request.arrivalNanos);
+        service.meter().answered(outcome.getCode(), broker.timers().nanoTime() - request.arrivalNanos);
     }
 
     private void done(InboundProduceRequest in) {

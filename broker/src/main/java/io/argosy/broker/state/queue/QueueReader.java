@@ -1,11 +1,6 @@
 package io.argosy.broker.state.queue;
 
 import io.argosy.broker.log.MessageLog;
-import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.ConditionalEnqueue;
-import io.argosy.broker.state.command.MarkLost;
-import io.argosy.broker.state.command.MessagePayload;
-import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.message.CompactBatchExpander;
 import io.argosy.broker.state.saved.SavedMessageTable;
 import io.argosy.broker.state.saved.SavedRow;
@@ -22,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.IntFunction;
 
 /**
  * Reads the messages at the locations that the queue index returns. Cached recent entries are read synchronously; older
@@ -112,13 +108,11 @@ public final class QueueReader {
         CompletableFuture<List<StoredMessage>> proceed(List<LogEntry> fetched) {
             while (next < runs.size() && (messages.isEmpty() || bytes < bytesMax)) {
                 ConsecutiveMessageRange run = runs.get(next);
-                Optional<MessagePayload> payload = fetched(fetched, run.logIndex())
+                Optional<MessageEntry> payload = fetched(fetched, run.logIndex())
                         .or(() -> log.cached(run.logIndex()))
                         .or(() -> read.get(run.logIndex()))
-                        .map(entry -> MessagePayload.of(entry.payload(), run.firstOrdinal()))
-                        .map(found -> MarkLost.matches(found.bytes())
-                                ? savedPayload(run).orElse(found)
-                                : found)
+                        .map(entry -> MessageEntry.of(entry, run.firstOrdinal()))
+                        .map(found -> found.isLost() ? savedPayload(run).orElse(found) : found)
                         .or(() -> savedPayload(run));
                 if (payload.isEmpty()) {
                     return fetch(run);
@@ -137,7 +131,7 @@ public final class QueueReader {
             return at >= 0 && at < entries.size() ? Optional.of(entries.get((int) at)) : Optional.empty();
         }
 
-        private Optional<MessagePayload> savedPayload(ConsecutiveMessageRange run) {
+        private Optional<MessageEntry> savedPayload(ConsecutiveMessageRange run) {
             if (!saved.contains(topicId, queueId, run.baseOffset())) {
                 return Optional.empty();
             }
@@ -148,7 +142,7 @@ public final class QueueReader {
             // Cache only a row that this read may leave unfinished.
             row.filter(found -> found.endOffset() - found.firstOffset() > 1)
                     .ifPresent(found -> readSaved.put(run.logIndex(), found));
-            return row.map(SavedRow::payload);
+            return row.map(found -> MessageEntry.of(found.payload()));
         }
 
         private CompletableFuture<List<StoredMessage>> fetch(ConsecutiveMessageRange run) {
@@ -183,42 +177,23 @@ public final class QueueReader {
             return cause instanceof CorruptEntryException || cause instanceof TrimmedException;
         }
 
-        private void take(ConsecutiveMessageRange run, MessagePayload source) {
-            ByteBuffer payload = ConditionalEnqueue.publishPayload(source.bytes());
-            if (MarkLost.matches(payload)) {
-                for (int i = 0; i < run.count(); i++) {
-                    messages.add(new StoredMessage(
-                            run.baseOffset() + i,
-                            ByteBuffer.allocate(0),
-                            run.timestampMillis(),
-                            run.logIndex(),
-                            run.firstOrdinal() + i));
-                }
-            } else if (Command.kindOf(payload) == Command.Kind.PUBLISH_COMPACT) {
-                expand(run, CompactBatch.of(payload), source.firstOrdinal());
-            } else {
-                Optional<String> targetGroup = ConditionalEnqueue.targetGroupOf(source.bytes());
-                view(run, PublishBatch.of(payload), source.firstOrdinal(), targetGroup);
+        private void take(ConsecutiveMessageRange run, MessageEntry entry) {
+            Optional<String> targetGroup = entry.targetGroup();
+            Optional<IntFunction<ByteBuffer>> byOrdinal = entry.messages(batch -> expander(run, batch));
+            for (int i = 0; byOrdinal.isPresent() && i < run.count() && (messages.isEmpty() || bytes < bytesMax); i++) {
+                int ordinal = run.firstOrdinal() + i;
+                ByteBuffer message = byOrdinal.get().apply(ordinal);
+                bytes += message.remaining();
+                messages.add(new StoredMessage(
+                        run.baseOffset() + i, message, run.timestampMillis(), run.logIndex(), ordinal, targetGroup));
             }
         }
 
-        /**
-         * Converts a range of a compact batch (the Argosy client's batch format) into individual messages, and adds
-         * them to the result. Adds nothing if the topic was deleted permanently or the bodies cannot be decompressed.
-         *
-         * @param batchOrdinal the position of the batch's first message in its log entry
-         */
-        private void expand(ConsecutiveMessageRange run, CompactBatch batch, int batchOrdinal) {
-            Optional<CompactBatchExpander> expansion = topics.stored(batch.topicId())
+        /** Returns empty if the topic was deleted permanently or the bodies cannot be decompressed. */
+        private Optional<CompactBatchExpander> expander(ConsecutiveMessageRange run, CompactBatch batch) {
+            return topics.stored(batch.topicId())
                     .flatMap(topic ->
                             bodies(run, batch).map(bodies -> new CompactBatchExpander(batch, bodies, topic.name())));
-            for (int i = 0; expansion.isPresent() && i < run.count() && (messages.isEmpty() || bytes < bytesMax); i++) {
-                int ordinal = run.firstOrdinal() + i;
-                ByteBuffer message = expansion.get().message(ordinal - batchOrdinal);
-                bytes += message.remaining();
-                messages.add(new StoredMessage(
-                        run.baseOffset() + i, message, run.timestampMillis(), run.logIndex(), ordinal));
-            }
         }
 
         private Optional<ByteBuffer> bodies(ConsecutiveMessageRange run, CompactBatch batch) {
@@ -234,34 +209,5 @@ public final class QueueReader {
                 return bodies;
             });
         }
-
-        private void view(
-                ConsecutiveMessageRange run, PublishBatch batch, int batchOrdinal, Optional<String> targetGroup) {
-            int position = batch.positionOf(run.firstOrdinal() - batchOrdinal);
-            for (int i = 0; i < run.count() && (messages.isEmpty() || bytes < bytesMax); i++) {
-                int ordinal = run.firstOrdinal() + i;
-                int length = batch.messageLength(ordinal - batchOrdinal);
-                messages.add(new StoredMessage(
-                        run.baseOffset() + i,
-                        own(batch, position, length),
-                        run.timestampMillis(),
-                        run.logIndex(),
-                        ordinal,
-                        targetGroup));
-                position += length;
-                bytes += length;
-            }
-        }
-    }
-
-    /**
-     * Returns a message's bytes. They are copied if they are a small part of their log entry, because a view would keep
-     * the whole entry in memory.
-     */
-    private static ByteBuffer own(PublishBatch batch, int position, int length) {
-        ByteBuffer view = batch.encode().slice(position, length);
-        return length >= batch.encode().remaining() / 4
-                ? view
-                : ByteBuffer.allocate(length).put(view).flip();
     }
 }

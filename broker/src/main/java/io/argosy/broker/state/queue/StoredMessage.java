@@ -15,11 +15,6 @@ import java.util.Optional;
 public record StoredMessage(
         long offset, ByteBuffer bytes, long timestampMillis, long logIndex, int ordinal, Optional<String> targetGroup) {
 
-    /** Creates a message that all consumer groups may receive. */
-    public StoredMessage(long offset, ByteBuffer bytes, long timestampMillis, long logIndex, int ordinal) {
-        this(offset, bytes, timestampMillis, logIndex, ordinal, Optional.empty());
-    }
-
     /** Returns whether the message was lost in a damaged backup. It then has no bytes, and every reader skips it. */
     public boolean isLost() {
         return bytes.capacity() == 0;

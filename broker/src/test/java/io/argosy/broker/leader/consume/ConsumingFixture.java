@@ -222,7 +222,8 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
                             .setTag(tag))
                     .setBody(body)
                     .build();
-            queue.add(new StoredMessage(offset, ByteBuffer.wrap(message.toByteArray()), 1000 + offset, 1, 0));
+            queue.add(new StoredMessage(
+                    offset, ByteBuffer.wrap(message.toByteArray()), 1000 + offset, 1, 0, Optional.empty()));
         }
         consuming.advanced(currentTopicId, queueId, queue.size());
         loop.settle();

@@ -35,6 +35,7 @@ import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SystemProperties;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -391,7 +392,7 @@ final class MemberSetsTest {
                 .setUnknownFields(
                         UnknownFieldSet.newBuilder().addField(1000, field).build())
                 .build();
-        return new StoredMessage(0, message.toByteString().asReadOnlyByteBuffer(), 0, 0, 0);
+        return new StoredMessage(0, message.toByteString().asReadOnlyByteBuffer(), 0, 0, 0, Optional.empty());
     }
 
     @Test

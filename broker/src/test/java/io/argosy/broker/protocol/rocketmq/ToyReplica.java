@@ -8,6 +8,7 @@ import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.quota.QuotaMeter;
 import io.argosy.broker.leader.quota.UserQuotaRegistry;
 import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.protocol.common.BrokerServices;
 import io.argosy.broker.protocol.rocketmq.BrokerClientServer.Dependencies;
 import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.MessageFlow;
 import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.NoLeaderResponse;
@@ -18,7 +19,6 @@ import io.argosy.proto.v2.Status;
 import io.argosy.raft.ReplicaId;
 import io.argosy.server.listener.ClientLimits;
 import io.argosy.server.listener.ClientPortTls;
-import io.argosy.server.session.ClientSettingsNegotiator;
 import io.argosy.server.session.ClientSettingsPolicy;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.auth.PeerAuthenticator;
@@ -87,11 +87,30 @@ final class ToyReplica {
         SecureRandom random = new SecureRandom();
         Map<ReplicaId, InetSocketAddress> others = new HashMap<>(peers);
         peerPort = Objects.requireNonNull(others.remove(new ReplicaId(id))).getPort();
-        plane = new BrokerClientServer(new Dependencies(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                tls,
+        @SuppressWarnings("NullAway") // The handlers below replace the API and the state.
+        BrokerServices services = new BrokerServices(
+                "g1",
+                new ReplicaId(id),
+                /* api= */ null,
+                /* batchReader= */ null,
+                /* topics= */ null,
+                /* features= */ null,
+                /* metrics= */ null,
                 leadership,
                 new Routes(),
+                clients,
+                rights,
+                () -> Namespaces.NONE,
+                new UserQuotaRegistry((user, quota) -> new QuotaMeter.Counts(() -> {}, () -> {}), () -> 0),
+                group -> ClientSettingsPolicy.DEFAULT,
+                peer -> Optional.ofNullable(others.get(peer)),
+                new PeerProver(SECRET, "toy/" + id, random, Duration.ofSeconds(60)),
+                clientLimits,
+                timers,
+                InstantSource.system());
+        Dependencies clientPort = new Dependencies(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                tls,
                 Map.of(
                         "SendMessage",
                         new LeaderOnlyRpcMethod(
@@ -119,21 +138,12 @@ final class ToyReplica {
                                 (context, request, sink) -> lead(answer -> {}, sink),
                                 MessageFlow.NONE,
                                 NoLeaderResponse.REPEAT)),
-                clients,
-                rights,
-                () -> Namespaces.NONE,
-                new UserQuotaRegistry((user, quota) -> new QuotaMeter.Counts(() -> {}, () -> {}), () -> 0),
-                new ClientSettingsNegotiator(ClientSettingsPolicy.DEFAULT),
-                peer -> Optional.ofNullable(others.get(peer)),
-                new PeerProver(SECRET, "toy/" + id, random, Duration.ofSeconds(60)),
                 limits,
-                clientLimits,
-                timers,
-                InstantSource.system(),
                 new CaughtUp(),
                 () -> true,
                 Optional.empty(),
-                List.of()));
+                List.of());
+        plane = new BrokerClientServer(services, clientPort);
         peerServer = openPeerPort();
         plane.start();
     }
@@ -164,7 +174,7 @@ final class ToyReplica {
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), peerPort),
                 BrokerClientServer.RELAY_FRAME_BYTES_MAX);
         new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).guard(builder);
-        return builder.addService(plane.relayService()).build().start();
+        return builder.addServices(plane.relayServices()).build().start();
     }
 
     private void lead(Consumer<ResponseSink> work, ResponseSink sink) {

@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import io.argosy.broker.BatchWrites;
 import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
-import io.argosy.broker.protocol.rocketmq.ErrorStatusMapper;
+import io.argosy.broker.protocol.common.ErrorStatusMapper;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.simulation.judge.Sent;
 import io.argosy.proto.v1.ProduceOutcome;
@@ -64,7 +64,7 @@ final class InBatch {
     static LeaderRpcHandler at(LeaderWiring leading) {
         return LeaderRpcHandler.reading(ProduceRequest.parser(), (context, request, sink) -> {
             byte[] batch = request.getBatches(0).toByteArray();
-            BatchWrites.publish(leading.batchPublisher(), context, request.getTopic(), batch, outcome -> {
+            BatchWrites.publish(leading.api().batchPublisher(), context, request.getTopic(), batch, outcome -> {
                 ProduceOutcome.Builder answer = ProduceOutcome.newBuilder();
                 if (outcome instanceof Outcome.Done<Long> stored) {
                     answer.setCode(Code.OK_VALUE)

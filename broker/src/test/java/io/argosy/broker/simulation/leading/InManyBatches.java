@@ -7,7 +7,7 @@ import io.argosy.broker.BatchWrites;
 import io.argosy.broker.api.BatchPublisher;
 import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
-import io.argosy.broker.protocol.rocketmq.ErrorStatusMapper;
+import io.argosy.broker.protocol.common.ErrorStatusMapper;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.simulation.judge.Sent;
@@ -66,7 +66,7 @@ final class InManyBatches {
         return LeaderRpcHandler.reading(ProduceRequest.parser(), (context, request, sink) -> {
             int claimedCount = request.getCorrelation() % 2 == 0 ? 1 : InboundProduceRequest.BATCHES_MAX;
             BatchPublisher.Writer publishing =
-                    leading.batchPublisher().begin(context, request.getTopic(), claimedCount);
+                    leading.api().batchPublisher().begin(context, request.getTopic(), claimedCount);
             Map<Integer, Outcome<Long>> outcomes = new TreeMap<>();
             for (int i = 0; i < request.getBatchesCount(); i++) {
                 int ordinal = i;

@@ -110,7 +110,7 @@ final class Life implements LeaderExecutors, MonotonicScheduler {
                         clock::isCompared,
                         this::nanoTime),
                 lifecycle);
-        this.calls = LeaderMethodTable.of(leading);
+        this.calls = LeaderMethodTable.of(leading.api(), "g1", clock);
         log.begin(state.machine(), firstIndex);
     }
 

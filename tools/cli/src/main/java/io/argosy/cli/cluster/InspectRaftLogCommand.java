@@ -22,11 +22,9 @@ import io.argosy.broker.state.command.MarkLost;
 import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
-import io.argosy.broker.state.command.PublishMultiQueue;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.RecordAuditEvent;
 import io.argosy.broker.state.command.RecordBackupProgress;
-import io.argosy.broker.state.command.ReleasePendingBatch;
 import io.argosy.broker.state.command.ReleaseSavedMessages;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
@@ -35,13 +33,12 @@ import io.argosy.broker.state.command.SaveMessages;
 import io.argosy.broker.state.command.SetBrokerGroupStage;
 import io.argosy.broker.state.command.SettingsVersion;
 import io.argosy.broker.state.command.StoreConsumerFilters;
-import io.argosy.broker.state.command.StorePendingBatch;
-import io.argosy.broker.state.command.StorePendingMessages;
 import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.command.UpdateConsumerMetadata;
 import io.argosy.broker.state.group.DeleteConsumerGroup;
 import io.argosy.broker.state.group.DeleteTopicProgress;
 import io.argosy.broker.state.message.ProtoMessageValidator;
+import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.cli.basics.ParentCommand;
 import io.argosy.cli.output.OfflineCommand;
 import io.argosy.raft.EntryType;
@@ -60,7 +57,6 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -200,9 +196,8 @@ public final class InspectRaftLogCommand extends ParentCommand {
             Instant time = Instant.ofEpochMilli(Command.timestampMillisOf(payload));
             body.put("command", kind.name()).put("time", time.toString());
             String details = switch (kind) {
-                case PUBLISH -> publish(body, PublishBatch.of(payload));
-                case PUBLISH_COMPACT -> publish(body, CompactBatch.of(payload));
-                case PUBLISH_MULTI -> publish(body, PublishMultiQueue.decode(payload));
+                case PUBLISH, PUBLISH_COMPACT, HOLD, HOLD_COMPACT -> publish(body, MessageEntry.of(entry, 0));
+                case PUBLISH_MULTI -> publish(body, MessageEntry.allOf(entry));
                 case CREATE_TOPIC -> {
                     if (ExtendTopicToBrokerGroup.matches(payload)) {
                         ExtendTopicToBrokerGroup spread = ExtendTopicToBrokerGroup.decode(payload);
@@ -274,22 +269,7 @@ public final class InspectRaftLogCommand extends ParentCommand {
                             + cause.queueId() + " offset=" + cause.offset() + " "
                             + publish(body, release.messages());
                 }
-                case HOLD -> {
-                    StorePendingMessages hold = StorePendingMessages.decode(payload);
-                    yield untils(body, hold.conditions()) + publish(body, hold.messages());
-                }
-                case HOLD_COMPACT -> {
-                    StorePendingBatch hold = StorePendingBatch.decode(payload);
-                    yield untils(
-                                    body,
-                                    IntStream.range(0, hold.batch().count())
-                                            .mapToObj(hold::until)
-                                            .toList())
-                            + publish(body, hold.batch());
-                }
-                case RELEASE_COMPACT ->
-                    "due now: "
-                            + publish(body, ReleasePendingBatch.decode(payload).batch());
+                case RELEASE_COMPACT -> "due now: " + publish(body, MessageEntry.of(entry, 0));
                 case WITHDRAW -> {
                     long ticket = CancelPendingMessage.decode(payload).ticket();
                     body.put("ofEntry", ticket >>> 16);
@@ -393,12 +373,19 @@ public final class InspectRaftLogCommand extends ParentCommand {
                     : "once its transaction is committed: ";
         }
 
-        private String publish(ObjectNode body, PublishMultiQueue multi) {
+        private String publish(ObjectNode body, List<MessageEntry> multi) {
             var batches = body.putArray("batches");
-            StringBuilder text = new StringBuilder("batches=" + multi.batches().size());
-            for (CompactBatch batch : multi.batches()) {
+            StringBuilder text = new StringBuilder("batches=" + multi.size());
+            for (MessageEntry batch : multi) {
                 text.append(System.lineSeparator()).append("  ").append(publish(batches.addObject(), batch));
             }
+            return text.toString();
+        }
+
+        private String publish(ObjectNode body, MessageEntry entry) {
+            List<PendingReleaseCondition> conditions = entry.conditions();
+            StringBuilder text = new StringBuilder(conditions.isEmpty() ? "" : untils(body, conditions));
+            entry.visit(batch -> text.append(publish(body, batch)), batch -> text.append(publish(body, batch)));
             return text.toString();
         }
 

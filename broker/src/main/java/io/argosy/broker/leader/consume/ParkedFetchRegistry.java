@@ -1,4 +1,4 @@
-package io.argosy.broker.protocol.stream;
+package io.argosy.broker.leader.consume;
 
 import io.argosy.broker.state.queue.QueueAppendListener;
 import java.util.ArrayList;
@@ -13,24 +13,16 @@ import java.util.function.IntPredicate;
  */
 final class ParkedFetchRegistry implements QueueAppendListener {
 
-    /** A fetch request that waits for new messages. It is woken at most once per registration. */
-    interface Waiter {
-        void wake();
-    }
+    private final ConcurrentHashMap<Long, List<Runnable>> byQueue = new ConcurrentHashMap<>();
 
-    private final ConcurrentHashMap<Long, List<Waiter>> byQueue = new ConcurrentHashMap<>();
-
-    /** Registers a waiter. The caller must then check the queue again, because a message may have arrived meanwhile. */
-    void add(int topicId, int queueId, Waiter waiter) {
+    /** Registers a waiter, which runs at most once. Returns the action that removes it. */
+    Runnable add(int topicId, int queueId, Runnable waiter) {
         byQueue.compute(key(topicId, queueId), (key, waiters) -> {
-            List<Waiter> all = waiters == null ? new ArrayList<>(2) : waiters;
+            List<Runnable> all = waiters == null ? new ArrayList<>(2) : waiters;
             all.add(waiter);
             return all;
         });
-    }
-
-    void remove(int topicId, int queueId, Waiter waiter) {
-        byQueue.computeIfPresent(key(topicId, queueId), (key, waiters) -> {
+        return () -> byQueue.computeIfPresent(key(topicId, queueId), (key, waiters) -> {
             waiters.remove(waiter);
             return waiters.isEmpty() ? null : waiters;
         });
@@ -51,9 +43,9 @@ final class ParkedFetchRegistry implements QueueAppendListener {
     }
 
     private void wake(Long key) {
-        List<Waiter> waiters = byQueue.remove(key);
+        List<Runnable> waiters = byQueue.remove(key);
         if (waiters != null) {
-            waiters.forEach(Waiter::wake);
+            waiters.forEach(Runnable::run);
         }
     }
 

@@ -1,6 +1,7 @@
-package io.argosy.broker.protocol.stream;
+package io.argosy.broker.leader.consume;
 
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.broker.state.store.LogIndexLruCache;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import java.util.Arrays;
@@ -13,7 +14,7 @@ import java.util.function.Function;
  *
  * <p>Each disk read overwrites the thread's read buffer. A log entry that holds messages of only one queue is sent
  * straight from that buffer. After the response has taken such an entry, it therefore cannot read from disk again. A
- * log entry that holds messages of several queues is copied into the {@link MultiQueueEntryCache} instead. A response
+ * log entry that holds messages of several queues is copied into a {@linkplain #newCache cache} instead. A response
  * can collect such entries from several reads.
  */
 final class FetchDiskReader {
@@ -23,10 +24,10 @@ final class FetchDiskReader {
      * limit bounds the disk reads per response. It also ensures that those entries fit into the cache, so that fetches
      * of the other queues find them there.
      */
-    static final int SHARED_RUNS_MAX = MultiQueueEntryCache.ENTRIES_MAX / 2;
+    static final int SHARED_RUNS_MAX = 128;
 
     private final List<ConsecutiveMessageRange> runs;
-    private final MultiQueueEntryCache cache;
+    private final LogIndexLruCache<LogEntry> cache;
     private final Function<long[], List<LogEntry>> log;
 
     private List<LogEntry> lastRead = List.of();
@@ -39,10 +40,20 @@ final class FetchDiskReader {
      *     read buffer
      */
     FetchDiskReader(
-            List<ConsecutiveMessageRange> runs, MultiQueueEntryCache cache, Function<long[], List<LogEntry>> log) {
+            List<ConsecutiveMessageRange> runs,
+            LogIndexLruCache<LogEntry> cache,
+            Function<long[], List<LogEntry>> log) {
         this.runs = runs;
         this.cache = cache;
         this.log = log;
+    }
+
+    /**
+     * Creates the cache of multi-queue entries, so that a consumer of many queues reads and verifies such an entry only
+     * once. It takes about 8 MiB, because the leader limits these entries to 32 KiB of batches.
+     */
+    static LogIndexLruCache<LogEntry> newCache() {
+        return new LogIndexLruCache<>(2 * SHARED_RUNS_MAX, entry -> 1);
     }
 
     /**
@@ -64,7 +75,7 @@ final class FetchDiskReader {
         }
         return cache.get(run.logIndex()).or(() -> {
             Optional<LogEntry> copy = load(position).map(LogEntry::owned);
-            copy.ifPresent(cache::put);
+            copy.ifPresent(entry -> cache.put(entry.index(), entry));
             return copy;
         });
     }

@@ -1,4 +1,4 @@
-package io.argosy.broker.protocol.stream;
+package io.argosy.broker.leader.consume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.argosy.broker.protocol.stream;
+package io.argosy.broker.leader.consume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -11,6 +11,7 @@ import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.store.LogIndexLruCache;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.wire.batch.CompactBatch;
@@ -26,7 +27,7 @@ class FetchDiskReaderTest {
     private static final int ENTRIES_PER_READ = 4;
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
-    private final MultiQueueEntryCache cache = new MultiQueueEntryCache();
+    private final LogIndexLruCache<LogEntry> cache = FetchDiskReader.newCache();
     private final ByteBuffer buffer = ByteBuffer.allocateDirect(4096);
     private int entriesRead;
     private int messages;

@@ -1,4 +1,4 @@
-package io.argosy.broker.protocol.rocketmq;
+package io.argosy.broker.protocol.common;
 
 import static io.argosy.server.remoting.RemotingResponseCode.ERROR;
 
@@ -35,7 +35,7 @@ public final class ErrorStatusMapper {
      * without an API equivalent becomes INTERNAL_ERROR or BAD_REQUEST. The error text is kept, so it still begins with
      * the name of the original code.
      */
-    static Optional<BrokerError> error(Status status) {
+    public static Optional<BrokerError> error(Status status) {
         if (status.getCode() == Code.OK) {
             return Optional.empty();
         }

@@ -1,4 +1,4 @@
-package io.argosy.broker.protocol.rocketmq;
+package io.argosy.broker.protocol.registration;
 
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.LeadershipView.View;

@@ -1,4 +1,4 @@
-package io.argosy.broker.protocol.stream;
+package io.argosy.broker.leader.consume;
 
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;

@@ -1,0 +1,17 @@
+package io.argosy.broker.api;
+
+/** The interfaces of the broker API that only the leader serves. */
+public record MessagingApi(
+        Publisher publisher,
+        BatchPublisher batchPublisher,
+        AtomicPublisher atomicPublisher,
+        DelayedRecallApi delayedMessages,
+        EndTransactionApi transactions,
+        ReceiveAndAckApi leases,
+        PullByOffsetApi pulls,
+        ConsumerOffsetApi offsets,
+        QueueAssignmentApi assignments,
+        GroupMembershipApi members,
+        QueueLockApi queueLocks,
+        TopicCreator topicCreator,
+        DeadLetterWriteApi deadLetters) {}

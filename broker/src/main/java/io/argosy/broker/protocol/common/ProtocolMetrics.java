@@ -1,0 +1,21 @@
+package io.argosy.broker.protocol.common;
+
+import java.util.function.DoubleSupplier;
+import java.util.function.LongSupplier;
+
+/** Registers the metrics of a client protocol. */
+public interface ProtocolMetrics {
+
+    void total(String name, String description, LongSupplier total);
+
+    void gauge(String name, String description, DoubleSupplier value);
+
+    /** Returns a recorder for the latency and errors of requests, which are reported under the given method name. */
+    RequestMeter requests(String method);
+
+    interface RequestMeter {
+
+        /** Records a response, on any thread. The code is the numeric value of an apache.rocketmq.v2.Code. */
+        void answered(int code, long tookNanos);
+    }
+}
