@@ -209,7 +209,6 @@ public final class Broker implements AutoCloseable {
             ground.clientTls.reload();
             ground.credentials.reload();
             layer.runChecks(admin::featureLevel);
-            ports.otherGroups.closeUnused();
             ports.settingsCopies.poll();
             ports.newerSettings.poll();
         };

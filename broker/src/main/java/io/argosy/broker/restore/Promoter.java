@@ -110,7 +110,6 @@ record Promoter(
         if (file.membership().isEmpty()) {
             throw new PromotionRejectedException(agreement.waitingFor());
         }
-        dependencies.peers().awaitConnections();
         List<Peer> peers = dependencies.peers().ask(false);
         agreement.update(peers);
         return peers;

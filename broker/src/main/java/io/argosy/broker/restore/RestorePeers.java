@@ -37,9 +37,6 @@ public interface RestorePeers {
      */
     record Inspection(int id, Optional<ReplicaFacts> facts, long receivedNanos, String failure) {}
 
-    /** Waits briefly for replicas that have just started. */
-    void awaitConnections();
-
     /**
      * Asks all replicas for the state of their restore.
      *

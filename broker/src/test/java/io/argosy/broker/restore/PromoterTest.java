@@ -186,9 +186,6 @@ final class PromoterTest {
         }
 
         @Override
-        public void awaitConnections() {}
-
-        @Override
         public List<Peer> ask(boolean pause) {
             List<Peer> peers = new ArrayList<>();
             for (int id = 2; id < 2 + facts.size(); id++) {

@@ -138,9 +138,6 @@ final class SalvageTest {
 
     private static final class NoPeers implements RestorePeers {
         @Override
-        public void awaitConnections() {}
-
-        @Override
         public List<RestorePeers.Peer> ask(boolean pause) {
             return List.of();
         }

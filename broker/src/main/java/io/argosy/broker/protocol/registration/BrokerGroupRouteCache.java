@@ -16,13 +16,11 @@ import io.argosy.proto.v2.MessageType;
 import io.argosy.server.config.HostPort;
 import io.argosy.wire.auth.PeerProver;
 import io.argosy.wire.grpc.DaemonThreads;
-import io.argosy.wire.grpc.UnaryResponseFuture;
+import io.argosy.wire.grpc.PeerChannels;
 import io.argosy.wire.route.RouteEncoder;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
 import io.argosy.wire.route.RouteSource.Replica;
 import io.argosy.wire.route.RouteSource.TopicQueues;
-import io.grpc.ManagedChannel;
-import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -69,7 +67,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     private final String ownGroup;
     private final int self;
     private final List<HostPort> nameServers;
-    private final PeerProver prover;
+    private final PeerChannels channels;
     private final Duration interval;
     private final ScheduledThreadPoolExecutor thread;
 
@@ -80,7 +78,6 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     // The following fields are confined to this class's thread.
     private final FifoTopicLocations fifoTopics;
     private final List<Runnable> waiting = new ArrayList<>();
-    private Optional<ManagedChannel> channel = Optional.empty();
     private int asked;
     private boolean asking;
     private boolean again;
@@ -106,7 +103,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
         this.ownGroup = ownGroup;
         this.self = self;
         this.nameServers = List.copyOf(nameServers);
-        this.prover = prover;
+        this.channels = prover.channels(ANSWER_BYTES_MAX);
         this.interval = interval;
         this.thread = new ScheduledThreadPoolExecutor(
                 1, DaemonThreads.named("other-groups-" + self), new ThreadPoolExecutor.DiscardPolicy());
@@ -268,7 +265,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
 
     @Override
     public void close() {
-        thread.execute(this::disconnect);
+        thread.execute(channels::close);
         thread.shutdown();
     }
 
@@ -281,16 +278,8 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
         asking = true;
         List<Runnable> answered = List.copyOf(waiting);
         waiting.clear();
-        ManagedChannel open = channel.orElseGet(this::connect);
-        channel = Optional.of(open);
-        DescribeRoutesRequest request = request();
-        var unused = prover.call(open, () -> {
-                    UnaryResponseFuture<DescribeRoutesResponse> answer = new UnaryResponseFuture<>();
-                    RoutesGrpc.newStub(open)
-                            .withDeadlineAfter(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-                            .describeRoutes(request, answer);
-                    return answer.future();
-                })
+        HostPort nameServer = nameServers.get(asked % nameServers.size());
+        var unused = channels.call(nameServer.unresolved(), RoutesGrpc.getDescribeRoutesMethod(), request(), TIMEOUT)
                 .whenComplete((response, failure) -> thread.execute(() -> {
                     asking = false;
                     if (failure == null) {
@@ -322,11 +311,6 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
         fetch();
     }
 
-    private ManagedChannel connect() {
-        HostPort address = nameServers.get(asked % nameServers.size());
-        return prover.connect(InetSocketAddress.createUnresolved(address.host(), address.port()), ANSWER_BYTES_MAX);
-    }
-
     private DescribeRoutesRequest request() {
         DescribeRoutesRequest.Builder request =
                 DescribeRoutesRequest.newBuilder().setOwnGroup(ownGroup);
@@ -340,12 +324,9 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
         return request.build();
     }
 
-    /**
-     * Handles a failed request for routes. The next request goes to the next name server over a new channel, which
-     * resolves the host name again.
-     */
+    /** Handles a failed request for routes. The next request goes to the next name server. */
     private void failed(Throwable failure) {
-        disconnect();
+        channels.disconnect();
         asked++;
         String issue = String.valueOf(failure.getMessage());
         if (!issue.equals(lastIssue)) {
@@ -361,11 +342,6 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
             again = true;
             var unused = thread.schedule(this::retryFetch, FIRST_AGAIN_MILLIS, TimeUnit.MILLISECONDS);
         }
-    }
-
-    private void disconnect() {
-        channel.ifPresent(ManagedChannel::shutdownNow);
-        channel = Optional.empty();
     }
 
     private void learn(DescribeRoutesResponse response) {

@@ -6,6 +6,7 @@ import io.argosy.broker.protocol.registration.BrokerGroupConnections.Target;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.settings.ClusterSettingsApplier;
+import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.DescribeSettingsRequest;
 import io.argosy.proto.v1.DescribeSettingsResponse;
 import io.grpc.Status;
@@ -79,8 +80,7 @@ public final class ClusterSettingsSync {
     private void fetch(String address) {
         DescribeSettingsRequest.Builder request = DescribeSettingsRequest.newBuilder();
         settings.current().ifPresent(own -> request.setKnown(ClusterSettingsConverter.toProto(own.version())));
-        var unused = links.<DescribeSettingsResponse>send(
-                        address, (stub, answer) -> stub.describeSettings(request.build(), answer))
+        var unused = links.send(address, AdminGrpc.getDescribeSettingsMethod(), request.build())
                 .whenComplete((answer, failure) -> {
                     if (failure != null) {
                         if (Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED) {

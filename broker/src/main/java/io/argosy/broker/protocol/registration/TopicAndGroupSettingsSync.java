@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.settings.SettingsSynchronizer;
+import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.ListChangedSettingsRequest;
 import io.argosy.proto.v1.ListChangedSettingsResponse;
 import java.time.InstantSource;
@@ -132,8 +133,7 @@ public final class TopicAndGroupSettingsSync {
                     .setAfter(before.next)
                     .setWithReserves(reserves.getAsBoolean())
                     .build();
-            var unused = links.<ListChangedSettingsResponse>send(
-                            address, (stub, answer) -> stub.listChangedSettings(request, answer))
+            var unused = links.send(address, AdminGrpc.getListChangedSettingsMethod(), request)
                     .thenCompose(page -> take(page).thenAccept(all -> {
                         if (all) {
                             taken = first

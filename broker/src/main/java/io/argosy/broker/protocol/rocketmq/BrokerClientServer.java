@@ -27,6 +27,7 @@ import io.argosy.server.session.ClientSettingsPolicy;
 import io.argosy.server.session.DelayedActionScheduler;
 import io.argosy.server.session.TelemetryStreamHandler;
 import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.grpc.PeerChannels;
 import io.argosy.wire.grpc.ProtobufFieldLimit;
 import io.argosy.wire.protocol.ClientHeaders;
 import io.argosy.wire.protocol.ClientRpcMethod;
@@ -70,6 +71,7 @@ public final class BrokerClientServer implements AutoCloseable {
     private final LeaderlessPortCloser listener;
     private final TelemetryStreamHandler telemetry;
     private final TransactionCheckDispatcher statusChecks;
+    private final PeerChannels relayChannels;
     private final Map<ReplicaId, RelayConnection> links = new ConcurrentHashMap<>();
     private final BrokerServices services;
     private final Dependencies dependencies;
@@ -102,6 +104,7 @@ public final class BrokerClientServer implements AutoCloseable {
     public BrokerClientServer(BrokerServices services, Dependencies dependencies) {
         this.services = services;
         this.dependencies = dependencies;
+        this.relayChannels = services.prover().channels(RELAY_FRAME_BYTES_MAX);
         MonotonicScheduler timers = services.timers();
         DelayedActionScheduler later = (delay, action) -> timers.schedule(delay.toNanos(), action);
         var rejected =
@@ -225,7 +228,7 @@ public final class BrokerClientServer implements AutoCloseable {
         InetSocketAddress address = services.peers()
                 .apply(id)
                 .orElseThrow(() -> new IllegalStateException("no peer address for replica " + id));
-        return new RelayConnection(services.prover().connect(address, RELAY_FRAME_BYTES_MAX), services.prover());
+        return new RelayConnection(relayChannels, address);
     }
 
     /**
@@ -290,7 +293,7 @@ public final class BrokerClientServer implements AutoCloseable {
         reports.stop();
         askedProducers.stop();
         listener.closeNow();
-        links.values().forEach(RelayConnection::close);
+        relayChannels.close();
         onward.close();
     }
 }

@@ -15,7 +15,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -57,7 +56,6 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     private @Nullable CallContext named;
 
     private volatile @Nullable ClientCall<RelayRequest, RelayResponse> call;
-    private @Nullable CompletableFuture<Void> proof;
 
     RelayStream(ReplicaId leader, LeaderCallDispatcher lane, RelayConnection link, MonotonicScheduler timers) {
         this.leader = leader;
@@ -71,21 +69,16 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     }
 
     void open() {
-        CompletableFuture<Void> proving = link.authenticated();
-        synchronized (this) {
-            proof = proving;
-        }
-        CompletableFuture<Void> unused = proving.whenComplete((nothing, failure) -> {
+        var unused = link.newStream().whenComplete((stream, failure) -> {
             if (failure == null) {
-                start();
+                start(stream);
             } else {
                 end(Status.fromThrowable(failure), false);
             }
         });
     }
 
-    private void start() {
-        ClientCall<RelayRequest, RelayResponse> started = link.newStream();
+    private void start(ClientCall<RelayRequest, RelayResponse> started) {
         started.start(this, new Metadata());
         started.request(RESPONSE_WINDOW);
         synchronized (this) {
@@ -304,7 +297,6 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
 
     private void end(Status status, boolean reachedLeader) {
         List<Attempt> left;
-        CompletableFuture<Void> under;
         synchronized (this) {
             if (ended) {
                 return;
@@ -313,13 +305,9 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
             // The order of the unanswered calls does not matter, because the dispatcher requeues them in arrival order.
             left = new ArrayList<>(unanswered.values());
             unanswered.clear();
-            under = proof;
         }
         if (status.getCode() != Status.Code.CANCELLED) {
             log.debug("relay stream ended leader={} unanswered={} status={}", leader, left.size(), status);
-            if (under != null) {
-                link.failed(under);
-            }
         }
         lane.streamEnded(this, left, reachedLeader);
     }

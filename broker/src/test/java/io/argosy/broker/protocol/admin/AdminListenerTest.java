@@ -1,15 +1,21 @@
 package io.argosy.broker.protocol.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.DeleteTopicRequest;
+import io.argosy.proto.v1.DescribeCallerRequest;
+import io.argosy.proto.v1.DescribeCallerResponse;
+import io.argosy.raft.ReplicaId;
+import io.argosy.server.config.HostPort;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.testing.FreePort;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
@@ -27,6 +33,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -45,15 +52,19 @@ class AdminListenerTest {
         SecureRandom random = new SecureRandom();
         PeerProver prover = new PeerProver(SECRET, "test/1", random, Duration.ofSeconds(60));
         watched = new WatchedParts(folder);
-        listener = new AdminListener(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                watched.parts(),
-                replica -> Optional.empty(),
-                new PeerAuthenticator(SECRET, random, System::nanoTime),
-                prover,
-                InstantSource.system());
+        listener = listen(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), prover);
         channel = prover.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), listener.port()), 1 << 20);
         prover.prove(channel).get(60, TimeUnit.SECONDS);
+    }
+
+    private AdminListener listen(InetSocketAddress address, PeerProver prover) throws Exception {
+        return new AdminListener(
+                address,
+                watched.parts(),
+                replica -> Optional.empty(),
+                new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime),
+                prover,
+                InstantSource.system());
     }
 
     @AfterEach
@@ -61,6 +72,25 @@ class AdminListenerTest {
         channel.shutdownNow().awaitTermination(60, TimeUnit.SECONDS);
         listener.close();
         watched.close();
+    }
+
+    @Test
+    void firstRequestReachesAReplicaThatHasReturned() throws Exception {
+        PeerProver prover = new PeerProver(SECRET, "test/1", new SecureRandom(), Duration.ofSeconds(60));
+        HostPort address = new HostPort("127.0.0.1", FreePort.address().getPort());
+        try (PeerAdminClient client = new PeerAdminClient(replica -> Optional.of(address), prover)) {
+            Supplier<DescribeCallerResponse> request = () -> client.send(
+                            new ReplicaId(2),
+                            AdminGrpc.getDescribeCallerMethod(),
+                            DescribeCallerRequest.getDefaultInstance())
+                    .join();
+            listener.close();
+            assertThatThrownBy(request::get).hasMessageContaining("UNAVAILABLE");
+
+            listener = listen(address.resolve(), prover);
+
+            assertThat(request.get().getSuperuser()).isTrue();
+        }
     }
 
     /** Network threads carry heartbeats, so a command must not block them. */

@@ -176,9 +176,6 @@ final class Standby {
         }
 
         @Override
-        public void awaitConnections() {}
-
-        @Override
         public List<RestorePeers.Peer> ask(boolean pause) {
             return replicas.stream()
                     .filter(other -> other.id != id)

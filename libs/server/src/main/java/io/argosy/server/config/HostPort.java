@@ -42,6 +42,11 @@ public record HostPort(String host, int port) {
         return new InetSocketAddress(host, port);
     }
 
+    /** Returns the address to connect to, whose host name the channel resolves. */
+    public InetSocketAddress unresolved() {
+        return InetSocketAddress.createUnresolved(host, port);
+    }
+
     public HostPort withPort(int otherPort) {
         return new HostPort(host, otherPort);
     }

@@ -7,13 +7,14 @@ import io.argosy.server.listener.ClientListenerFactory;
 import io.argosy.server.listener.ClientPortTls;
 import io.argosy.server.rocketmq.IncomingCall;
 import io.argosy.wire.grpc.MarshallerOverrides;
+import io.argosy.wire.grpc.PeerChannels;
 import io.argosy.wire.grpc.PeerEndpoints;
 import io.argosy.wire.protocol.ClientRpcMethod;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
 import io.argosy.wire.route.RouteSource.Replica;
 import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.ClientCall;
-import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -27,7 +28,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -59,10 +59,9 @@ public final class BrokerGroupForwarder implements AutoCloseable {
 
     private static final Executor AFTER_A_PAUSE = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Runnable::run);
 
-    private final ClientPortTls tls;
     private final LongSupplier nanoClock;
     private final Map<ClientRpcMethod, MethodDescriptor<ByteString, ByteString>> methods = new HashMap<>();
-    private final Map<InetSocketAddress, ManagedChannel> channels = new ConcurrentHashMap<>();
+    private final PeerChannels channels;
     /**
      * Limits the number of forwarded calls in flight. The {@code ByteBudget} serves as a plain counter here, with one
      * unit per call. Topic route lookups have a separate limit, so that long polls cannot block them.
@@ -77,7 +76,11 @@ public final class BrokerGroupForwarder implements AutoCloseable {
      * @param tls the TLS identity with which this server connects to other servers
      */
     public BrokerGroupForwarder(ClientPortTls tls, LongSupplier nanoClock) {
-        this.tls = tls;
+        this.channels = new PeerChannels(address -> {
+            NettyChannelBuilder channel = PeerEndpoints.channel(address, ANSWER_BYTES_MAX);
+            tls.configureChannel(channel);
+            return channel;
+        });
         this.nanoClock = nanoClock;
         for (ClientRpcMethod method : ClientRpcMethod.all()) {
             methods.put(method, MarshallerOverrides.raw(method.descriptor()));
@@ -149,18 +152,13 @@ public final class BrokerGroupForwarder implements AutoCloseable {
         return order;
     }
 
-    private ManagedChannel channel(Replica replica) {
-        return channels.computeIfAbsent(
-                InetSocketAddress.createUnresolved(replica.clientHost(), replica.clientPort()), address -> {
-                    NettyChannelBuilder channel = PeerEndpoints.channel(address, ANSWER_BYTES_MAX);
-                    tls.configureChannel(channel);
-                    return channel.build();
-                });
+    private Channel channel(Replica replica) {
+        return channels.channel(InetSocketAddress.createUnresolved(replica.clientHost(), replica.clientPort()));
     }
 
     @Override
     public void close() {
-        channels.values().forEach(ManagedChannel::shutdownNow);
+        channels.close();
     }
 
     /** The state of one forwarded call. */

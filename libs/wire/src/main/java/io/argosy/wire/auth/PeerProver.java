@@ -7,6 +7,7 @@ import io.argosy.proto.v1.AuthFinishRequest;
 import io.argosy.proto.v1.AuthFinishResponse;
 import io.argosy.proto.v1.PeerAuthGrpc;
 import io.argosy.wire.auth.ClusterSecret.ProofRole;
+import io.argosy.wire.grpc.PeerChannels;
 import io.argosy.wire.grpc.PeerEndpoints;
 import io.argosy.wire.grpc.UnaryResponseFuture;
 import io.argosy.wire.tls.PeerTls;
@@ -25,14 +26,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 
 /**
  * The client side of the handshake in which two processes prove to each other that they know the cluster secret. A
  * handshake is valid only for the gRPC channel's current connection. After a reconnect, the next call fails with
- * UNAUTHENTICATED, and {@link #call} authenticates again.
+ * UNAUTHENTICATED, and {@link PeerChannels} authenticates again.
  */
 public final class PeerProver {
 
@@ -75,9 +74,18 @@ public final class PeerProver {
      * @param inboundBytesMax the maximum size of a received message
      */
     public ManagedChannel connect(InetSocketAddress peer, int inboundBytesMax) {
+        return builder(peer, inboundBytesMax).build();
+    }
+
+    /** Returns a set of such channels that reconnect and authenticate when needed. The caller closes it. */
+    public PeerChannels channels(int inboundBytesMax) {
+        return new PeerChannels(peer -> builder(peer, inboundBytesMax), this::prove);
+    }
+
+    NettyChannelBuilder builder(InetSocketAddress peer, int inboundBytesMax) {
         NettyChannelBuilder channel = PeerEndpoints.channel(peer, inboundBytesMax);
         tls.on(channel);
-        return channel.build();
+        return channel;
     }
 
     /**
@@ -162,29 +170,5 @@ public final class PeerProver {
 
     private static boolean isAmong(List<ByteString> given, ByteString expected) {
         return given.stream().anyMatch(proof -> ClusterSecret.same(expected, proof));
-    }
-
-    /**
-     * Makes a call, and authenticates first if the channel is not connected. If the call fails with UNAUTHENTICATED,
-     * authenticates and retries once. The server returns that status before any handler runs, so the retry cannot
-     * create a duplicate.
-     */
-    public <T> CompletableFuture<T> call(Channel channel, Supplier<CompletableFuture<T>> call) {
-        // Authenticate before the first call, because the server accepts only a few bytes on an unauthenticated
-        // connection.
-        return channel instanceof ManagedChannel managed && managed.getState(false) != ConnectivityState.READY
-                ? prove(channel).thenCompose(proved -> callOrProve(channel, call))
-                : callOrProve(channel, call);
-    }
-
-    private <T> CompletableFuture<T> callOrProve(Channel channel, Supplier<CompletableFuture<T>> call) {
-        return call.get().exceptionallyCompose(failure -> {
-            Throwable cause =
-                    failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
-            if (Status.fromThrowable(cause).getCode() != Status.Code.UNAUTHENTICATED) {
-                return CompletableFuture.failedFuture(cause);
-            }
-            return prove(channel).thenCompose(proved -> call.get());
-        });
     }
 }

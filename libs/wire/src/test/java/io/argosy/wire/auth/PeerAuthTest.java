@@ -10,6 +10,7 @@ import io.argosy.proto.v1.DescribeStoreResponse;
 import io.argosy.proto.v1.PeerAuthGrpc;
 import io.argosy.proto.v1.RaftPeerGrpc;
 import io.argosy.wire.grpc.MarshallerOverrides;
+import io.argosy.wire.grpc.PeerChannels;
 import io.argosy.wire.grpc.PeerEndpoints;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
@@ -31,6 +32,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -154,32 +156,22 @@ class PeerAuthTest {
 
     @Test
     void aCallThatIsRefusedProvesTheSecretAndIsMadeAgain() {
-        String answer = prover(SECRET)
-                .call(channel, () -> {
-                    CompletableFuture<DescribeStoreResponse> result = new CompletableFuture<>();
-                    ClientCalls.asyncUnaryCall(
-                            channel.newCall(RaftPeerGrpc.getDescribeStoreMethod(), io.grpc.CallOptions.DEFAULT),
-                            DescribeStoreRequest.getDefaultInstance(),
-                            new StreamObserver<DescribeStoreResponse>() {
-                                @Override
-                                public void onNext(DescribeStoreResponse value) {
-                                    result.complete(value);
-                                }
+        PeerProver prover = prover(SECRET);
+        AtomicInteger handshakes = new AtomicInteger();
+        // Skipping the first handshake has the same effect as a reconnect right after it.
+        try (PeerChannels channels = new PeerChannels(
+                peer -> prover.builder(peer, 1 << 20),
+                opened -> handshakes.incrementAndGet() == 1
+                        ? CompletableFuture.completedFuture(null)
+                        : prover.prove(opened))) {
+            var response = channels.call(
+                    new InetSocketAddress(InetAddress.getLoopbackAddress(), server.getPort()),
+                    RaftPeerGrpc.getDescribeStoreMethod(),
+                    DescribeStoreRequest.getDefaultInstance(),
+                    Duration.ofSeconds(60));
 
-                                @Override
-                                public void onError(Throwable failure) {
-                                    result.completeExceptionally(failure);
-                                }
-
-                                @Override
-                                public void onCompleted() {}
-                            });
-                    return result;
-                })
-                .join()
-                .getGroupName();
-
-        assertThat(answer).isEqualTo("g1/2");
+            assertThat(response.join().getGroupName()).isEqualTo("g1/2");
+        }
     }
 
     @Test
