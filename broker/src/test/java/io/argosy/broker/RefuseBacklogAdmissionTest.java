@@ -168,6 +168,15 @@ class RefuseBacklogAdmissionTest {
         assertThat(check(TENANT, change, change, change)).containsOnlyKeys(2);
     }
 
+    @Test
+    void aCheckRejectsTheSameRetentionAsTheChange() {
+        var change = toRefuse("invalid").setRetentionMillis(1);
+
+        assertThat(check(TENANT, change))
+                .containsEntry(
+                        0, as(TENANT).alterTopic(change.build()).getStatus().getMessage());
+    }
+
     private static Map<Integer, String> check(Who who, AlterTopicRequest.Builder... changes) {
         var request = CheckChangesRequest.newBuilder();
         List.of(changes).forEach(change -> request.addChangesBuilder().setTopic(change));

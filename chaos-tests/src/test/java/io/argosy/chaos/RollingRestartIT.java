@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(SharedCluster.class)
 class RollingRestartIT {
 
-    /** It has one queue, so a remoting producer's selector chooses among the three replicas. */
+    /** This topic has one queue, so a remoting producer's selector chooses among the three replicas. */
     private static final String TOPIC = "rolling";
 
     private static final String FIFO_TOPIC = "rolling-fifo";

@@ -2,6 +2,9 @@ package io.argosy.raft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.ProposeResult;
 import io.argosy.raft.RaftAdminResult;
@@ -23,11 +26,13 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /** A leader that should not lead hands over after twenty election timeouts. So these replicas run on virtual time. */
 class UnfitLeaderTest {
@@ -165,5 +170,27 @@ class UnfitLeaderTest {
         assertThatAnotherOneTakesOver();
 
         assertThat(first().status().diskFull()).isFalse();
+    }
+
+    @Test
+    void stepDownAndElectionAreLoggedWithTheirReasonAndTheLongestDelays() {
+        Logger logger = (Logger) LoggerFactory.getLogger(ReplicaEventLoop.class);
+        ListAppender<ILoggingEvent> logged = new ListAppender<>();
+        logged.list = new CopyOnWriteArrayList<>();
+        logged.start();
+        logger.addAppender(logged);
+        try {
+            network.wrongClock(FIRST);
+            assertThatAnotherOneTakesOver();
+        } finally {
+            logger.detachAppender(logged);
+        }
+
+        String delays = " longestWriteMs=[0-9]+ longestPauseMs=[0-9]+ ";
+        assertThat(logged.list)
+                .map(ILoggingEvent::getFormattedMessage)
+                .anyMatch(line -> line.matches("stepped down reason=ineligible" + delays + "replica=1 group=g1"))
+                .anyMatch(line ->
+                        line.matches("started an election reason=transfer_target" + delays + "replica=[23] group=g1"));
     }
 }

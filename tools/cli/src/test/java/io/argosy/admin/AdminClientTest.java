@@ -4,9 +4,11 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.argosy.admin.query.DeletedResource;
 import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Replica;
+import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.grpc.ManagedChannel;
@@ -112,6 +114,30 @@ final class AdminClientTest {
         Asking asking = new Asking();
         new CommandLine(asking).parseArgs("-o", "json");
         return new AdminClient(asking.common.access(), TIMEOUT, door, Optional.empty(), nanos::get);
+    }
+
+    @Test
+    void olderLeaderIsRecognizedWithoutTheErrorText() {
+        var response = DescribeReplicaResponse.newBuilder();
+        response.getStatusBuilder()
+                .setCode(AdminCode.ADMIN_CODE_FAILED_PRECONDITION)
+                .setUnsupported(true);
+        try (AdminClient admin = admin(State.WELL, State.WELL, State.WELL)) {
+            assertThatThrownBy(() -> admin.ask(group, stub -> response.build()))
+                    .matches(thrown -> thrown instanceof CommandFailure failure
+                            && failure.isUnsupported()
+                            && failure.isRejected());
+        }
+    }
+
+    @Test
+    void failedLookupOfDeletedTopicsIsAWarning() {
+        try (AdminClient admin = admin(State.FROZEN, State.FROZEN, State.FROZEN)) {
+            assertThat(DeletedResource.Kind.TOPIC.recreationWarnings(admin, List.of(group), List.of("orders")))
+                    .singleElement()
+                    .asString()
+                    .contains("cannot check for a deleted topic", "is silent");
+        }
     }
 
     private Duration taken() {

@@ -441,8 +441,9 @@ public final class AdminClient implements AutoCloseable {
 
     private static CommandFailure failure(AdminStatus said) {
         // A broker's error is one line, but can quote a filter or a client ID with line breaks.
-        return new CommandFailure(
+        var failure = new CommandFailure(
                 exitCode(said.getCode()), said.getCode(), ControlCharEscaper.shown(said.getMessage()));
+        return said.getUnsupported() ? failure.asUnsupported() : failure;
     }
 
     private static int exitCode(AdminCode code) {

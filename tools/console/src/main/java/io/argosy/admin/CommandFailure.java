@@ -120,6 +120,11 @@ public final class CommandFailure extends RuntimeException {
         return new CommandFailure(CliExitCodes.NOT_REACHABLE, AdminCode.ADMIN_CODE_OK, false, true, message);
     }
 
+    /** Returns this failure, marked as caused by a broker that is too old for the request. */
+    CommandFailure asUnsupported() {
+        return new CommandFailure(exitCode, code, retryable, true, getMessage());
+    }
+
     /** Returns whether a retry may succeed, for example once a server has started or an election has finished. */
     public boolean isRetryable() {
         return retryable;

@@ -5,6 +5,7 @@ import io.argosy.client.internal.ClientSettings;
 import io.argosy.client.internal.HostPort;
 import io.argosy.client.internal.SignedCallFactory;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
+import io.argosy.wire.tls.TlsUse;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
@@ -89,10 +90,7 @@ final class UserAuthTransport implements AdminTransport {
                     + "' cannot be resolved; check its spelling and the DNS configuration of this machine");
         }
         CommandFailure.rejectIf(
-                !isHere,
-                "a user's secret can be sent to " + address
-                        + " only over TLS: add --tls-ca FILE for a private CA, as after 'argosy tls init', --tls for a"
-                        + " public CA, or --tls-insecure for a self-signed certificate");
+                !isHere, "a user's secret can be sent to " + address + " only over TLS: " + TlsUse.CLI_ADVICE);
     }
 
     @Override
@@ -103,8 +101,9 @@ final class UserAuthTransport implements AdminTransport {
             case PERMISSION_DENIED -> CommandFailure.rejected(AdminTransport.reason(status));
             case UNIMPLEMENTED ->
                 CommandFailure.rejected("broker " + address
-                        + " runs an older version that accepts admin requests only with the cluster secret: pass --secret-file"
-                        + " or set ARGOSY_SECRET_FILE");
+                                + " runs an older version that accepts admin requests only with the cluster secret: pass --secret-file"
+                                + " or set ARGOSY_SECRET_FILE")
+                        .asUnsupported();
             case DEADLINE_EXCEEDED ->
                 CommandFailure.noResponse("broker " + address
                         + " did not respond in time; check that it is running, or use a longer --timeout");

@@ -11,6 +11,7 @@ import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.name.HostPortFormat;
 import io.argosy.wire.protocol.ClientHeaders;
+import io.argosy.wire.tls.TlsUse;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -142,8 +143,7 @@ final class AdminAuthInterceptors {
                         watched,
                         Status.PERMISSION_DENIED,
                         "this command was sent in plaintext, which exposes the credentials of user '" + identity.user()
-                                + "': add --tls-ca FILE for a private CA, as after 'argosy tls init', --tls for a"
-                                + " public CA, or --tls-insecure for a self-signed certificate");
+                                + "': " + TlsUse.CLI_ADVICE);
             }
             Context targeted = Context.current().withValue(TARGET_REPLICA, headers.get(ClientHeaders.TARGET_REPLICA));
             return Contexts.interceptCall(operator.in(targeted), watched, headers, next);

@@ -241,8 +241,11 @@ final class AdminCall<A> {
         return switch (status.getCode()) {
             case UNIMPLEMENTED ->
                 AdminResponses.failedPrecondition("the leader, replica " + leader
-                        + ", runs an older version that does not support this command: upgrade that replica, or"
-                        + " transfer leadership with 'argosy raft transfer'");
+                                + ", runs an older version that does not support this command: upgrade that replica, or"
+                                + " transfer leadership with 'argosy raft transfer'")
+                        .toBuilder()
+                        .setUnsupported(true)
+                        .build();
             case RESOURCE_EXHAUSTED ->
                 AdminResponses.failedPrecondition(
                         "the leader, replica " + leader + ", is busy with other commands: " + status.getDescription());

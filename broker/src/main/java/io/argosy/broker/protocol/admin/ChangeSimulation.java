@@ -155,10 +155,8 @@ final class ChangeSimulation {
             return Optional.of("at most " + CHANGES_PER_TOPIC_MAX + " changes of one topic can be checked at once");
         }
         Optional<TopicView> current = Optional.ofNullable(topics.get(name));
-        int queueCount = request.getQueueCount() != 0
-                ? request.getQueueCount()
-                : current.map(TopicView::queueCount)
-                        .orElse(parts.leading().topicDefaults().autoCreate().queueCount());
+        int queueCount = current.map(topic -> Math.max(topic.queueCount(), request.getQueueCount()))
+                .orElseGet(() -> TopicHandler.initialQueueCount(parts, request.getQueueCount()));
         int addedQueues = queueCount - current.map(TopicView::queueCount).orElse(0);
         long currentBytes = current.map(TopicView::reserveBytes).orElse(0L);
         long bytes = request.hasReserveBytes() ? request.getReserveBytes() : currentBytes;
@@ -166,7 +164,7 @@ final class ChangeSimulation {
                 .or(() -> current.map(TopicView::whenFull))
                 .orElse(FullLogPolicy.DELETE_OLDEST);
         var refuse = new RefuseBacklogAdmission(parts, caller, this::backlogs);
-        Optional<String> problem = TopicLimits.problem(queueCount, TopicLimits.RETENTION_MIN)
+        Optional<String> problem = TopicHandler.limitsProblem(request, current)
                 .or(() -> bytes == currentBytes ? Optional.empty() : reserveProblem(name, currentBytes, bytes))
                 .or(() -> current.flatMap(topic -> refuse.alterProblem(topic, whenFull, bytes)))
                 .or(() -> Optional.of(TopicHandler.TOO_MANY_QUEUES.getMessage())

@@ -78,6 +78,10 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
         reserves().admit(request.getName(), bytes != 0, bytes, call, reserve -> create(request, reserve, call));
     }
 
+    static int initialQueueCount(AdminDependencies parts, int requested) {
+        return requested == 0 ? parts.leading().topicDefaults().autoCreate().queueCount() : requested;
+    }
+
     private boolean isNew(String name) {
         return parts.topics().topic(name).isEmpty();
     }
@@ -88,9 +92,7 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
 
     private void create(
             CreateTopicRequest request, Optional<TopicReserve> reserve, AdminCall<CreateTopicResponse> call) {
-        int queueCount = request.getQueueCount() == 0
-                ? parts.leading().topicDefaults().autoCreate().queueCount()
-                : request.getQueueCount();
+        int queueCount = initialQueueCount(parts, request.getQueueCount());
         Duration retention = request.getRetentionMillis() == 0
                 ? parts.leading().topicDefaults().retention()
                 : Duration.ofMillis(request.getRetentionMillis());
@@ -257,14 +259,7 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
         if (!settings.isOfLevel2() && call.lacks(Feature.ORDER)) {
             return;
         }
-        Optional<String> problem = TopicLimits.problem(
-                        settings.queueCount().orElse(TopicLimits.QUEUES_MIN),
-                        retention.orElse(TopicLimits.RETENTION_MIN))
-                .or(() -> parts.topics()
-                        .topic(request.getName())
-                        .filter(topic -> settings.queueCount().orElse(Integer.MAX_VALUE) < topic.queueCount())
-                        .map(topic -> "topic " + topic.name() + " has " + topic.queueCount()
-                                + " queues, and the number of queues cannot be reduced"));
+        Optional<String> problem = limitsProblem(request, parts.topics().topic(request.getName()));
         if (call.isInvalid(problem) || call.exceedsQueueQuota(request.getName(), request.getQueueCount())) {
             return;
         }
@@ -288,6 +283,18 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
                 call.change(configure, TopicCommandOutcome.class, outcome -> altered(outcome, now, tooOld));
             }
         });
+    }
+
+    /** Returns why the requested queue count or retention is invalid for the topic. Zero means no change. */
+    static Optional<String> limitsProblem(AlterTopicRequest request, Optional<TopicView> current) {
+        int queueCount = request.getQueueCount();
+        Duration retention = Duration.ofMillis(request.getRetentionMillis());
+        return TopicLimits.problem(
+                        queueCount == 0 ? TopicLimits.QUEUES_MIN : queueCount,
+                        retention.isZero() ? TopicLimits.RETENTION_MIN : retention)
+                .or(() -> current.filter(topic -> queueCount != 0 && queueCount < topic.queueCount())
+                        .map(topic -> "topic " + topic.name() + " has " + topic.queueCount()
+                                + " queues, and the number of queues cannot be reduced"));
     }
 
     /** Counts the topic's messages that were stored before the given time. */

@@ -6,6 +6,7 @@ import io.argosy.proto.v1.SealSecretRequest;
 import io.argosy.proto.v1.SealSecretResponse;
 import io.argosy.wire.access.UserSecretCipher;
 import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.tls.TlsUse;
 import java.security.SecureRandom;
 import java.util.Optional;
 
@@ -17,9 +18,7 @@ final class UserSecretEncryptor {
 
     private static final AdminStatus READABLE = AdminResponses.failedPrecondition(
             "a secret can be sent to this broker only over TLS. This secret was sent in plaintext"
-                    + " and may have been intercepted, so choose a different secret. Then add --tls-ca FILE for a"
-                    + " private CA, as after 'argosy tls init', --tls for a public CA, or"
-                    + " --tls-insecure for a self-signed certificate");
+                    + " and may have been intercepted, so choose a different secret. Then " + TlsUse.CLI_ADVICE);
 
     private static final AdminStatus LOCKED = AdminResponses.failedPrecondition(
             "the servers cannot read the users' secrets, because the cluster secret was changed"

@@ -26,8 +26,8 @@ final class RemotingClientRegistry {
     /** The connected producers, by the full name of their producer group. */
     private final Map<String, Set<RemotingClientSessions>> producers = new ConcurrentHashMap<>();
 
-    /** The time of each client's last send. A producer may send long before its first heartbeat. */
-    private final Map<RemotingClientSessions, Long> lastSendNanos = new ConcurrentHashMap<>();
+    /** The clients that have sent a message. A producer may send long before its first heartbeat. */
+    private final Set<RemotingClientSessions> senders = ConcurrentHashMap.newKeySet();
 
     private final Supplier<Map<String, Set<String>>> openTransactions;
     private final RemotingAccessControl keys;
@@ -60,14 +60,17 @@ final class RemotingClientRegistry {
     }
 
     void recordSend(RemotingClientSessions client) {
-        lastSendNanos.put(client, client.nanoClock.getAsLong());
+        client.lastSendNanos = client.nanoClock.getAsLong();
+        if (!senders.contains(client)) { // Unlike add, this takes no lock.
+            senders.add(client);
+        }
     }
 
     RemotingProducers describeProducers(long nowNanos) {
         RemotingProducers.Builder description = RemotingProducers.newBuilder()
                 .setConnected(producers.keySet().stream().anyMatch(group -> !group.endsWith(INNER_PRODUCER)));
-        lastSendNanos.values().stream()
-                .mapToLong(sentNanos -> TimeUnit.NANOSECONDS.toMillis(Math.max(0, nowNanos - sentNanos)))
+        senders.stream()
+                .mapToLong(client -> TimeUnit.NANOSECONDS.toMillis(Math.max(0, nowNanos - client.lastSendNanos)))
                 .min()
                 .ifPresent(idleMillis -> description.setConnected(true).setIdleMillis(idleMillis));
         return description.build();
@@ -76,7 +79,7 @@ final class RemotingClientRegistry {
     /** Removes a client whose connection has closed. */
     void remove(Optional<RemotingClientIdentity> name, RemotingClientSessions client) {
         name.ifPresent(known -> byName.remove(known, client));
-        lastSendNanos.remove(client);
+        senders.remove(client);
         producers.keySet().forEach(group -> removeProducer(group, client));
     }
 

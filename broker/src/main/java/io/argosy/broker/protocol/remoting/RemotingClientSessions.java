@@ -97,6 +97,7 @@ final class RemotingClientSessions implements RemotingClientState {
     final Function<RemotingRequest, BrokerApi> api;
     final LongSupplier nanoClock;
     final PullRedirectDelay redirects = new PullRedirectDelay();
+    volatile long lastSendNanos;
 
     private final int replicaId;
     private final RouteSource routes;

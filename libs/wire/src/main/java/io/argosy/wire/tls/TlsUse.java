@@ -14,5 +14,10 @@ public enum TlsUse {
      * The strict mode: clients must use TLS, and other servers must present a CA-issued certificate if a CA is
      * configured.
      */
-    REQUIRED
+    REQUIRED;
+
+    /** The advice for a CLI user whose request needs TLS. */
+    public static final String CLI_ADVICE =
+            "add --tls-ca FILE for a private CA, as after 'argosy tls init', --tls for a"
+                    + " public CA, or --tls-insecure for a self-signed certificate";
 }

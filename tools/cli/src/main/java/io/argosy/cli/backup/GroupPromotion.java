@@ -70,7 +70,7 @@ record GroupPromotion(AdminClient admin, String group, String address, PromoteSt
     private <T> T attempt(Function<RestoreInfo, T> action) {
         return admin.withRetries(
                 () -> action.apply(admin.describeAt(address).getRestore()),
-                failure -> failure.isRetryable() || failure.isUnsupported());
+                failure -> failure.isRetryable() || (failure.isUnsupported() && !failure.isRejected()));
     }
 
     private PromoteStandbyResponse call(Function<StandbyBlockingStub, PromoteStandbyResponse> method) {

@@ -126,8 +126,12 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
             new GroupPlanner(admin, cluster, runner, plan).addSteps();
         }
         plan.validate();
-        plan.recreationWarnings(ConfigSchema.TOPICS, DeletedResource.Kind.TOPIC).forEach(runner::note);
-        plan.recreationWarnings(ConfigSchema.GROUPS, DeletedResource.Kind.GROUP).forEach(runner::note);
+        DeletedResource.Kind.TOPIC
+                .recreationWarnings(admin, cluster.brokerGroups(), plan.created(ConfigSchema.TOPICS))
+                .forEach(runner::note);
+        DeletedResource.Kind.GROUP
+                .recreationWarnings(admin, cluster.brokerGroups(), plan.created(ConfigSchema.GROUPS))
+                .forEach(runner::note);
     }
 
     /** Runs the planned configuration changes in order, and stops at the first failure. */

@@ -5,13 +5,11 @@ import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.change.GroupSettingsByBrokerGroup;
-import io.argosy.admin.query.DeletedResource;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.BrokerGroupAdmin;
 import io.argosy.client.internal.admin.SettingsRequestBuilder;
 import io.argosy.proto.v1.ClientInfo;
 import io.argosy.proto.v1.ConfigureGroupRequest;
-import io.argosy.proto.v1.DeletedInfo;
 import io.argosy.proto.v1.DescribeCallerRequest;
 import io.argosy.proto.v1.DescribeTopicRequest;
 import io.argosy.proto.v1.DescribeTopicResponse;
@@ -22,7 +20,6 @@ import io.argosy.proto.v1.WhenFull;
 import io.argosy.wire.name.ResourceNames;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -30,7 +27,6 @@ import java.util.TreeSet;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -129,13 +125,6 @@ final class ClusterState {
                                 .getFeatureLevel())
                 .filter(level -> level != 0)
                 .orElseGet(() -> admin.describe(where).getFeatureLevelInForce());
-    }
-
-    /** Returns the time until which each deleted topic or consumer group can be restored, by name. */
-    Map<String, Long> restorable(DeletedResource.Kind kind) {
-        return askAll(where -> admin.at(where).deleted(kind == DeletedResource.Kind.GROUP, "")).stream()
-                .flatMap(part -> part.answer().stream())
-                .collect(Collectors.toMap(DeletedInfo::getName, DeletedInfo::getUntilMillis, Math::max));
     }
 
     /** Describes the use of a topic in each broker group that hosts it. */

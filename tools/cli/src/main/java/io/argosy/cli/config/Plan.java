@@ -2,7 +2,6 @@ package io.argosy.cli.config;
 
 import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.format.ControlCharEscaper;
-import io.argosy.admin.query.DeletedResource;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.cli.config.DesiredConfig.Resource;
 import io.argosy.proto.v1.ClientInfo;
@@ -138,18 +137,12 @@ final class Plan {
         return brokerGroups.stream().collect(Collectors.toMap(name -> name, name -> effect.build()));
     }
 
-    /** Returns a warning for each resource of the section that is created although a deleted one can be restored. */
-    List<String> recreationWarnings(Section<?, ?> section, DeletedResource.Kind kind) {
-        List<String> created = updates.stream()
+    /** Returns the names of the section's resources that the plan creates. */
+    List<String> created(Section<?, ?> section) {
+        return updates.stream()
                 .flatMap(step -> step.changes().stream())
                 .filter(change -> change.section().equals(section) && change.action() == Change.Action.CREATE)
                 .map(Change::name)
-                .toList();
-        Map<String, Long> restorable =
-                created.isEmpty() || featureLevel < Feature.UNDO.level() ? Map.of() : cluster.restorable(kind);
-        return created.stream()
-                .flatMap(name ->
-                        Stream.ofNullable(restorable.get(name)).map(until -> kind.recreationWarning(name, until)))
                 .toList();
     }
 

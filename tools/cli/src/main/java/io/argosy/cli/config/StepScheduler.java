@@ -78,7 +78,8 @@ record StepScheduler(ClusterState cluster, ChangeRunner runner, Plan plan) {
                 && request.getSerializedSize() <= REQUEST_BYTES_MAX;
         Optional<CheckChangesResponse> response = fits
                 ? CommandFailure.unless(
-                        StepScheduler::isTooOld, () -> runner.admin().ask(where, stub -> stub.checkChanges(request)))
+                        CommandFailure::isUnsupported,
+                        () -> runner.admin().ask(where, stub -> stub.checkChanges(request)))
                 : Optional.empty();
         if (response.isEmpty() && request.getChangesCount() > 0) {
             runner.note(
@@ -87,11 +88,6 @@ record StepScheduler(ClusterState cluster, ChangeRunner runner, Plan plan) {
                             + ". It may still reject a change");
         }
         return response.map(CheckChangesResponse::getRejectionsMap).orElse(Map.of());
-    }
-
-    /** On a client port, and from a follower whose leader is older, this error has no code of its own. */
-    private static boolean isTooOld(CommandFailure failure) {
-        return failure.isUnsupported() || failure.getMessage().contains(" runs an older version ");
     }
 
     /** Returns the part of the settings that limits the caller's changes. */

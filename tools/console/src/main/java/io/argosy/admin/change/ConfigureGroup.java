@@ -70,7 +70,7 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
                 JsonDocuments.object().put("name", name).put("brokerGroup", BrokerGroupFanOut.names(done)), settings);
         List<String> notes = request.getCreate()
                 ? DeletedResource.Kind.GROUP.recreationWarnings(
-                        admin, done.stream().map(GroupResult::group).toList(), name)
+                        admin, done.stream().map(GroupResult::group).toList(), List.of(name))
                 : List.of();
         return new ChangeResult(
                 "ConsumerGroup", body, "group " + name + System.lineSeparator() + text(settings), notes);

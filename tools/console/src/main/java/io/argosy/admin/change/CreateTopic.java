@@ -79,7 +79,7 @@ public record CreateTopic(
         }
         List<String> notes = new ArrayList<>(SmallReserveWarning.of(name, reserveBytes));
         List<Group> all = each.isSelective() ? BrokerGroupChooser.up(admin.groups()) : candidates;
-        notes.addAll(DeletedResource.Kind.TOPIC.recreationWarnings(admin, each.available(all), name));
+        notes.addAll(DeletedResource.Kind.TOPIC.recreationWarnings(admin, each.available(all), List.of(name)));
         return ChangeResult.of(topic, notes);
     }
 

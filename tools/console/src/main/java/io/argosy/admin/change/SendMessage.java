@@ -17,6 +17,7 @@ import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.client.SendReceipt;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -101,7 +102,7 @@ public record SendMessage(Message message, Compression compression) implements C
         if (cluster.isOperator()) {
             try (AdminClient admin = AdminClient.open(cluster.unattended(), DELETED_CHECK_TIMEOUT)) {
                 DeletedResource.Kind.TOPIC
-                        .recreationWarnings(admin, admin.groups(), topic)
+                        .recreationWarnings(admin, admin.groups(), List.of(topic))
                         .forEach(say);
             } catch (CommandFailure | ArgosyException e) {
                 say.accept("argosy: cannot check for a deleted topic with that name: " + e.getMessage());

@@ -12,7 +12,10 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 
 /** A deleted topic or consumer group that can still be restored, in one broker group. */
 public record DeletedResource(DeletedInfo info, Group where) {
@@ -63,7 +66,7 @@ public record DeletedResource(DeletedInfo info, Group where) {
         }
 
         /** Returns the warning for a new resource whose name a restorable one has. */
-        public String recreationWarning(String name, long untilMillis) {
+        private String recreationWarning(String name, long untilMillis) {
             return "warning: a deleted " + words + " " + name + " can be restored until " + time(untilMillis)
                     + ". A new " + words + " with that name does not have its "
                     + (this == TOPIC ? "messages" : "offsets")
@@ -71,17 +74,31 @@ public record DeletedResource(DeletedInfo info, Group where) {
         }
 
         /**
-         * Returns {@link #recreationWarning} if one of the broker groups can restore the name. Broker groups that do not
-         * respond or are too old are ignored, because the resource has already been created.
+         * Returns a warning for each name that one of the broker groups can restore. A failed lookup is only another
+         * warning, because the resources may already have been created.
          */
-        public List<String> recreationWarnings(AdminClient admin, List<Group> groups, String name) {
-            return admin.inParallel(groups, where -> admin.at(where).deleted(this == GROUP, name)).stream()
-                    .flatMap(answer -> CommandFailure.unless(any -> true, answer).orElse(List.of()).stream())
-                    .map(DeletedInfo::getUntilMillis)
-                    .max(Comparator.naturalOrder())
-                    .map(untilMillis -> recreationWarning(name, untilMillis))
-                    .stream()
-                    .toList();
+        public List<String> recreationWarnings(AdminClient admin, List<Group> groups, List<String> names) {
+            if (names.isEmpty()) {
+                return List.of();
+            }
+            String filter = names.size() == 1 ? names.get(0) : "";
+            List<String> warnings = new ArrayList<>();
+            Map<String, Long> restorable = new TreeMap<>();
+            for (var response :
+                    admin.inParallel(groups, where -> admin.at(where).deleted(this == GROUP, filter))) {
+                try {
+                    response.get().forEach(info -> restorable.merge(info.getName(), info.getUntilMillis(), Math::max));
+                } catch (CommandFailure e) {
+                    // A broker that does not know the request has nothing to restore.
+                    if (!e.isUnsupported()) {
+                        warnings.add("warning: cannot check for a deleted " + words + " with the same name: "
+                                + e.getMessage());
+                    }
+                }
+            }
+            restorable.keySet().retainAll(Set.copyOf(names));
+            restorable.forEach((name, untilMillis) -> warnings.add(recreationWarning(name, untilMillis)));
+            return warnings;
         }
 
         /**

@@ -52,7 +52,7 @@ public record DescribeCurrentUser() implements ClusterQuery.Admin<DescribeCurren
             try {
                 answers.add(answer.get());
             } catch (CommandFailure e) {
-                if (e.isUnsupported()) {
+                if (e.isUnsupported() && !e.isRejected()) {
                     answers.add(UNGUARDED);
                 }
                 failure = e; // Remember the error, to throw it later if no broker group responds.
