@@ -2,7 +2,7 @@
 # Measures the continuous backup, the replay and the promotion of a standby, on dedicated clusters.
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
 set -euo pipefail
-. "$(dirname "$0")/own-cluster.sh"
+. "$(dirname "$0")/bench-common.sh"
 
 usage() {
   cat <<'EOF'
@@ -59,42 +59,14 @@ done
 [ -z "$idle_poll" ] || command -v chrt >/dev/null || refuse "--idle-poll needs the program chrt from util-linux"
 require_own_folder "$dir"
 
-require_linux "$scripts"
-. scripts/toolchain.sh
-ensure_toolchain
-. scripts/build.sh
-build_argosy
-
-mkdir -p "$dir"
-echo "made by $ARGOSY_CALLER, which deletes its clusters" >"$dir/own-cluster"
-if [ -e "$dir/lock" ] && kill -0 "$(cat "$dir/lock")" 2>/dev/null; then
-  echo "another benchmark (process $(cat "$dir/lock")) is using $dir" >&2
-  exit 1
-fi
-echo $$ >"$dir/lock"
-
-process='' scratch=$(mktemp -d "${backup_parent:-$dir}/backup.XXXXXX")
+scratch=''
 delete_clusters() {
   wipe_cluster "$dir/primary"
   wipe_cluster "$dir/second/primary"
-  rm -rf "$dir/standby" "$dir"/{.,second}/{primary,backup.key}
+  rm -rf "$dir/standby" "$dir"/{.,second}/{primary,backup.key} ${scratch:+"$scratch"}
 }
-at_end() {
-  trap '' INT TERM
-  # The process group includes the standby replicas, and any script that is starting a cluster.
-  [ -z "$process" ] || kill -KILL -- "-$process" 2>/dev/null || true
-  delete_clusters
-  rm -rf "$scratch" "$dir/lock"
-}
-trap at_end EXIT
-trap 'exit 130' INT
-trap 'exit 143' TERM
-# A run that was killed can have left servers running.
-delete_clusters
-
-commit=$(git rev-parse --short HEAD 2>/dev/null || echo unknown)
-[ -z "$(git status --porcelain --untracked-files=no -- . ':!*.md' 2>/dev/null)" ] || commit=$commit+
-echo "commit $commit, $(date -u +%FT%TZ), $(nproc) cores, options: ${options[*]:-none} $idle_poll" | tee -a "$dir/results.txt"
+prepare_benchmark
+scratch=$(mktemp -d "${backup_parent:-$dir}/backup.XXXXXX")
 
 if [ -n "$idle_poll" ]; then
   # Linux can divide the CPU equally between sessions (autogroups), so the session needs the lowest priority too.
@@ -105,9 +77,5 @@ if [ -n "$idle_poll" ]; then
     for _ in $(seq "$(nproc)"); do while kill -0 "$1" 2>/dev/null; do :; done & done' idle-poll $$
 fi
 
-setsid "$(java_of_a_jdk)" -XX:+UseParallelGC -Xms1g -Xmx1g -XX:-UsePerfData -cp "tools/cli/target/argosy-cli/lib/*" \
-  io.argosy.benchmarks.BenchMain backup --dir "$dir" --backup-dir "$scratch/store" --base-port "$base_port" \
-  --parts "$parts" "${options[@]}" > >(tee -a "$dir/results.txt") &
-process=$!
-# A signal interrupts this wait, but not a command in the foreground.
-wait "$process"
+run_benchmark "${options[*]:-none} $idle_poll" backup --backup-dir "$scratch/store" --base-port "$base_port" \
+  --parts "$parts" "${options[@]}"

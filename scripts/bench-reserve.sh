@@ -2,7 +2,7 @@
 # Measures the accounting of bytes per topic and the reserve pool, on dedicated clusters.
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
 set -euo pipefail
-. "$(dirname "$0")/own-cluster.sh"
+. "$(dirname "$0")/bench-common.sh"
 
 usage() {
   cat <<'EOF'
@@ -48,46 +48,10 @@ for part in ${parts//,/ }; do
 done
 require_own_folder "$dir"
 
-require_linux "$scripts"
-. scripts/toolchain.sh
-ensure_toolchain
-. scripts/build.sh
-build_argosy
-
-mkdir -p "$dir"
-echo "made by $ARGOSY_CALLER, which deletes its clusters" >"$dir/own-cluster"
-if [ -e "$dir/lock" ] && kill -0 "$(cat "$dir/lock")" 2>/dev/null; then
-  echo "another benchmark (process $(cat "$dir/lock")) is using $dir" >&2
-  exit 1
-fi
-echo $$ >"$dir/lock"
-
-process=''
 delete_clusters() {
   wipe_cluster "$dir/primary"
   wipe_cluster "$dir/held"
   rm -rf "$dir/primary" "$dir/held"
 }
-at_end() {
-  trap '' INT TERM
-  # The process group includes any script that is starting a cluster.
-  [ -z "$process" ] || kill -KILL -- "-$process" 2>/dev/null || true
-  delete_clusters
-  rm -f "$dir/lock"
-}
-trap at_end EXIT
-trap 'exit 130' INT
-trap 'exit 143' TERM
-# A run that was killed can have left servers running.
-delete_clusters
-
-commit=$(git rev-parse --short HEAD 2>/dev/null || echo unknown)
-[ -z "$(git status --porcelain --untracked-files=no -- . ':!*.md' 2>/dev/null)" ] || commit=$commit+
-echo "commit $commit, $(date -u +%FT%TZ), $(nproc) cores, options: ${options[*]:-none}" | tee -a "$dir/results.txt"
-
-setsid "$(java_of_a_jdk)" -XX:+UseParallelGC -Xms1g -Xmx1g -XX:-UsePerfData -cp "tools/cli/target/argosy-cli/lib/*" \
-  io.argosy.benchmarks.BenchMain reserve --dir "$dir" --base-port "$base_port" --parts "$parts" \
-  ${options[@]+"${options[@]}"} > >(tee -a "$dir/results.txt") &
-process=$!
-# A signal interrupts this wait, but not a command in the foreground.
-wait "$process"
+prepare_benchmark
+run_benchmark "${options[*]:-none}" reserve --base-port "$base_port" --parts "$parts" ${options[@]+"${options[@]}"}

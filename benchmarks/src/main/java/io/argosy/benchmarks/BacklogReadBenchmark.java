@@ -40,10 +40,11 @@ final class BacklogReadBenchmark {
                 first.add(drained.firstMillis);
             }
         }
-        first.sort(null);
         return new BenchmarkResult()
                 .with(slices, fill.bodyBytes())
-                .with("firstMessageMillis", BenchmarkReport.median(first).orElse(0))
+                .with(
+                        "firstMessageMillis",
+                        first.isEmpty() ? 0 : MedianAndRange.of(first).median())
                 .with("failures", (double) counters.failedCount())
                 .withMemory(bed.meter().residentMebibytes());
     }

@@ -13,7 +13,6 @@ public final class BenchMain {
         }
         // The explicit exit is needed because the clients of other systems leave non-daemon threads running.
         System.exit(new CommandLine(new BenchCommand())
-                .addSubcommand(new BenchPlanCommand())
                 .addSubcommand(new CompareCommand())
                 .addSubcommand(new BackupBenchmarkCommand())
                 .addSubcommand(new ReserveBenchmarkCommand())

@@ -17,8 +17,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "report",
         description = "Summarizes the benchmark results in a directory. Shows the minimum, median and maximum"
-                + " over all runs. Also lists the performance targets that are built into this command, such as"
-                + " throughput relative to Kafka, and shows whether the results meet them.",
+                + " over all runs.",
         mixinStandardHelpOptions = true,
         footer = "argosy bench report results")
 final class BenchReportCommand implements Callable<Integer> {
@@ -42,8 +41,7 @@ final class BenchReportCommand implements Callable<Integer> {
         List<Entry> entries = BenchmarkResultFiles.read(folder);
         PrintWriter out = spec.commandLine().getOut();
         boolean json = format == BenchmarkOptions.Format.JSON;
-        out.print(
-                json ? new ObjectMapper().writeValueAsString(entries) + "\n" : new BenchmarkReport(entries).markdown());
+        out.print(json ? new ObjectMapper().writeValueAsString(entries) + "\n" : BenchmarkReport.markdown(entries));
         out.flush();
         return 0;
     }

@@ -1,146 +1,82 @@
 package io.argosy.benchmarks;
 
 import io.argosy.benchmarks.BenchmarkResultFiles.Entry;
+import java.io.IOException;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.OptionalDouble;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/**
- * Formats benchmark results as Markdown: one table per scenario, and a table of the performance targets that are met or
- * missed.
- */
+/** Formats results of {@code argosy bench} as Markdown: a table per workload, with a column per configuration. */
 final class BenchmarkReport {
 
-    private final List<Entry> entries;
+    private BenchmarkReport() {}
 
-    BenchmarkReport(List<Entry> entries) {
-        this.entries = List.copyOf(entries);
-    }
-
-    /**
-     * Returns the results of all runs of one system configuration ({@code contestant}) in one scenario ({@code row}).
-     * If two results have the same run number, only the later one is returned.
-     */
-    private List<Entry> runs(String row, String contestant) {
-        List<Entry> all = entries.stream()
-                .filter(entry -> entry.row().equals(row) && entry.contestant().equals(contestant))
-                .sorted(Comparator.comparing(Entry::at))
-                .toList();
-        return all.stream()
-                .filter(entry -> all.stream()
-                        .noneMatch(later ->
-                                later.run() == entry.run() && later.at().compareTo(entry.at()) > 0))
-                .toList();
-    }
-
-    private List<Double> values(String row, String contestant, String figure) {
-        return runs(row, contestant).stream()
-                .filter(entry -> entry.figures().containsKey(figure))
-                .map(entry -> entry.figures().getOrDefault(figure, 0.0))
-                .sorted()
-                .toList();
-    }
-
-    /** Returns the median of a sorted list, or empty if the list is empty. */
-    static OptionalDouble median(List<Double> sorted) {
-        if (sorted.isEmpty()) {
-            return OptionalDouble.empty();
+    static String markdown(List<Entry> entries) throws IOException {
+        // By workload, configuration and run. A later result of the same run replaces an earlier one.
+        Map<String, Map<String, Map<Integer, Entry>>> tables = new TreeMap<>();
+        for (Entry entry :
+                entries.stream().sorted(Comparator.comparing(Entry::at)).toList()) {
+            tables.computeIfAbsent(entry.row(), unused -> new TreeMap<>())
+                    .computeIfAbsent(entry.contestant(), unused -> new TreeMap<>())
+                    .put(entry.run(), entry);
         }
-        int middle = sorted.size() / 2;
-        return OptionalDouble.of(
-                sorted.size() % 2 == 1 ? sorted.get(middle) : (sorted.get(middle - 1) + sorted.get(middle)) / 2);
-    }
-
-    OptionalDouble median(String row, String contestant, String figure) {
-        return median(values(row, contestant, figure));
-    }
-
-    String markdown() {
+        Map<String, String> durability = new TreeMap<>();
+        CommandWorkload.configurations().forEach((name, each) -> durability.put(name, each.durability()));
         StringBuilder text = new StringBuilder();
-        for (BenchmarkScenario row : BenchmarkScenario.ALL) {
-            if (entries.stream().anyMatch(entry -> entry.row().equals(row.id()))) {
-                table(text, row);
-            }
-        }
-        aims(text);
-        return text.toString();
+        tables.forEach((workload, byName) -> {
+            List<Collection<Entry>> columns =
+                    byName.values().stream().map(Map::values).toList();
+            text.append("### " + workload + "\n\n" + line("metric", byName.keySet().stream()));
+            text.append("|---".repeat(columns.size() + 1) + "|\n");
+            text.append(line(
+                    "acknowledged after", byName.keySet().stream().map(name -> durability.getOrDefault(name, "-"))));
+            columns.stream()
+                    .flatMap(Collection::stream)
+                    .flatMap(run -> run.figures().keySet().stream())
+                    .distinct()
+                    .sorted()
+                    .forEach(metric -> text.append(line(metric, columns.stream().map(runs -> cell(runs, metric)))));
+            text.append(line("runs", columns.stream().map(runs -> Integer.toString(runs.size()))));
+            text.append(line("undisturbed intervals", columns.stream().map(BenchmarkReport::intervals)) + "\n");
+        });
+        return text
+                + "Each cell: minimum / **median** / maximum. ~ marks a run in which every interval was disturbed.\n";
     }
 
-    private void table(StringBuilder text, BenchmarkScenario row) {
-        text.append("### ").append(row.title()).append(" (`").append(row.id()).append("`)\n\n");
-        text.append("| contestant | acknowledged after | " + String.join(" | ", row.figures()));
-        text.append(" | runs | quiet slices |\n|" + "---|".repeat(row.figures().size() + 4) + "\n");
-        for (String contestant : row.contestants()) {
-            List<Entry> runs = runs(row.id(), contestant);
-            if (!runs.isEmpty()) {
-                line(text, row, BenchmarkedConfiguration.named(contestant), runs);
-            }
-        }
-        text.append('\n');
+    private static String line(String label, Stream<String> cells) {
+        return cells.collect(Collectors.joining(" | ", "| " + label + " | ", " |\n"));
     }
 
-    private void line(
-            StringBuilder text, BenchmarkScenario row, BenchmarkedConfiguration contestant, List<Entry> runs) {
-        text.append("| " + contestant.name() + " | " + contestant.durability() + " | ");
-        for (String figure : row.figures()) {
-            text.append(cell(values(row.id(), contestant.name(), figure))).append(" | ");
-        }
-        int quiet = runs.stream().mapToInt(Entry::slicesQuiet).sum();
-        int slices = runs.stream().mapToInt(Entry::slices).sum();
-        boolean noisy = runs.stream().anyMatch(entry -> entry.slices() > 0 && entry.slicesQuiet() == 0);
-        text.append(runs.size() + " | " + (slices == 0 ? "-" : quiet + "/" + slices) + (noisy ? " ~ |\n" : " |\n"));
+    private static String intervals(Collection<Entry> runs) {
+        int undisturbed = runs.stream().mapToInt(Entry::slicesQuiet).sum();
+        int all = runs.stream().mapToInt(Entry::slices).sum();
+        boolean unreliable = runs.stream().anyMatch(run -> run.slices() > 0 && run.slicesQuiet() == 0);
+        return all == 0 ? "-" : undisturbed + "/" + all + (unreliable ? " ~" : "");
     }
 
-    /** Formats the minimum, median and maximum. */
-    private static String cell(List<Double> sorted) {
-        OptionalDouble median = median(sorted);
-        if (median.isEmpty()) {
+    private static String cell(Collection<Entry> runs, String metric) {
+        List<Double> values = runs.stream()
+                .map(run -> run.figures().get(metric))
+                .filter(Objects::nonNull)
+                .toList();
+        if (values.isEmpty()) {
             return "-";
         }
-        String middle = "**" + number(median.getAsDouble()) + "**";
-        return sorted.size() == 1
-                ? middle
-                : number(sorted.get(0)) + " / " + middle + " / " + number(sorted.get(sorted.size() - 1));
+        MedianAndRange range = MedianAndRange.of(values);
+        String median = "**" + number(range.median()) + "**";
+        return values.size() == 1 ? median : number(range.min()) + " / " + median + " / " + number(range.max());
     }
 
-    static String number(double value) {
+    private static String number(double value) {
         if (value == 0 || Math.abs(value) >= 100) {
             return String.format(Locale.ROOT, "%,.0f", value);
         }
         return String.format(Locale.ROOT, Math.abs(value) >= 10 ? "%.1f" : "%.3g", value);
-    }
-
-    /**
-     * Returns whether the scenario's results are unreliable. They are if, in any run, other processes loaded the
-     * machine during all of that run's measurement intervals.
-     */
-    private boolean noisy(String row) {
-        return entries.stream()
-                .anyMatch(entry -> entry.row().equals(row) && entry.slices() > 0 && entry.slicesQuiet() == 0);
-    }
-
-    private void aims(StringBuilder text) {
-        text.append("""
-                ### Aims
-
-                | row | what | acknowledged after | aim | measured (medians) | |
-                |---|---|---|---|---|---|
-                """);
-        for (PerformanceTarget aim : PerformanceTarget.ALL) {
-            OptionalDouble value = aim.value().apply(this::median);
-            String durabilities = aim.contestants().stream()
-                    .map(name -> BenchmarkedConfiguration.named(name).durability())
-                    .collect(Collectors.joining(" / "));
-            text.append("| " + aim.row() + " | " + aim.text() + " | " + durabilities + " | ");
-            text.append((aim.atLeast() ? "at least " : "at most ") + number(aim.bound()) + " | ");
-            text.append(value.isPresent() ? number(value.getAsDouble()) : "-").append(" | ");
-            text.append(value.isEmpty() ? "" : aim.met(value.getAsDouble()) ? "met" : "**missed**");
-            text.append(value.isPresent() && noisy(aim.row()) ? " ~ |\n" : " |\n");
-        }
-        text.append(
-                        "\nEach cell: smallest / **median** / largest of the runs. ~ marks rows with a run in which no slice was")
-                .append(" quiet.\n");
     }
 }

@@ -93,10 +93,7 @@ final class BrokerComparisonRunner {
         this.recorder = recorder;
     }
 
-    /**
-     * Runs the given groups of workloads. Stops each broker system except Argosy as soon as no remaining workload needs
-     * it. The caller must stop Argosy.
-     */
+    /** Runs the given groups of workloads. Stops each broker system as soon as no remaining workload needs it. */
     void run(List<Part> parts) throws IOException, InterruptedException {
         if (parts.contains(Part.THROUGHPUT)) {
             throughput();
@@ -113,6 +110,7 @@ final class BrokerComparisonRunner {
         if (parts.contains(Part.QUEUES)) {
             manyQueues();
         }
+        stop(ComparisonWorkload.MANY_QUEUES, ARGOSY);
     }
 
     private void throughput() throws IOException, InterruptedException {

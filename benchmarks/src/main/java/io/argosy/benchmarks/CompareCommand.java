@@ -15,6 +15,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -52,6 +53,9 @@ final class CompareCommand implements Callable<Integer> {
     @Option(names = "--publish")
     private boolean publish;
 
+    @Mixin
+    private final CommandWorkloadRunner unpublished = new CommandWorkloadRunner();
+
     private final Instant started = Instant.now();
     private int failures;
 
@@ -60,6 +64,21 @@ final class CompareCommand implements Callable<Integer> {
         if (!parts.isEmpty()) {
             measure();
         }
+        if (!parts.isEmpty() || !unpublished.hasParts()) {
+            report();
+        }
+        if (unpublished.hasParts()) {
+            failures += unpublished.run(this::clusterFor, settings(), directory, commit);
+            String report = BenchmarkReport.markdown(BenchmarkResultFiles.read(directory.resolve("results")));
+            System.out.println(report + "report: " + Files.writeString(directory.resolve("report.md"), report));
+        }
+        if (failures > 0) {
+            System.err.println(failures + " runs failed; see the logs in " + directory + ", then use --parts to retry");
+        }
+        return failures == 0 ? 0 : 1;
+    }
+
+    private void report() throws IOException {
         ComparisonResults results = ComparisonResults.read(resultFile()).latest();
         Path report = directory.resolve("comparison.md");
         Files.writeString(report, new ComparisonTables(results, DocumentationLanguage.ENGLISH).all());
@@ -69,14 +88,25 @@ final class CompareCommand implements Callable<Integer> {
             BenchmarkDocsGenerator.publish(ROOT, results.forPublication());
             System.out.println("updated " + BenchmarkDocsGenerator.RESULTS + ", the benchmark pages and the READMEs");
         }
-        if (failures > 0) {
-            System.err.println(failures + " runs failed; see the logs in " + directory + ", then use --parts to retry");
+    }
+
+    private BrokerComparisonRunner.Settings settings() {
+        return new BrokerComparisonRunner.Settings(rounds, timePercent / 100.0);
+    }
+
+    private ComparedSystem clusterFor(CommandWorkload workload) {
+        Map<String, String> environment = new HashMap<>(Map.of("BENCH_WORK", directory.toString()));
+        if (workload.use() == CommandWorkload.ClusterUse.COLD) {
+            environment.put("BENCH_ARGOSY_MAX_BYTES", "0B");
         }
-        return failures == 0 ? 0 : 1;
+        String system = workload.configuration().system();
+        String pids = system.equals(ComparisonResultLine.ARGOSY) ? system : system + "/pids";
+        return new LocalBenchmarkCluster(
+                setup(system, workload.configuration().variant(), environment, pids, false), Duration.ZERO);
     }
 
     private void measure() throws IOException, InterruptedException {
-        double scale = timePercent / 100.0;
+        double scale = settings().scale();
         Map<String, ComparedSystem> systems = systems(seconds(SETTLE_SECONDS_MAX * scale));
         record(Kind.MACHINE, ComparisonWorkload.DISK, ComparisonResultLine.MACHINE, 0, Map.of(), describeMachine());
         Callable<Double> disk = () -> DiskWriteBenchmark.measure(
@@ -89,8 +119,7 @@ final class CompareCommand implements Callable<Integer> {
                 / 1e6;
         // No cleanup is needed here. scripts/bench-compare.sh stops the clusters even if this process crashes, and the
         // client processes exit when their standard input closes.
-        new BrokerComparisonRunner(systems, disk, new BrokerComparisonRunner.Settings(rounds, scale), this::record)
-                .run(parts);
+        new BrokerComparisonRunner(systems, disk, settings(), this::record).run(parts);
     }
 
     private Map<String, ComparedSystem> systems(Duration settleMax) {

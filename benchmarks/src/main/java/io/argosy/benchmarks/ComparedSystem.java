@@ -1,6 +1,8 @@
 package io.argosy.benchmarks;
 
 import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -16,6 +18,9 @@ interface ComparedSystem {
      * @return the measured values, keyed by the names in {@link ComparisonMetricNames}
      */
     Map<String, Double> run(LoadWorkerRequest request) throws IOException, InterruptedException;
+
+    /** Runs {@code argosy bench} in a new client process. Starts the cluster first if it is not running. */
+    void runCommand(List<String> arguments, Duration timeout) throws IOException, InterruptedException;
 
     /**
      * Waits until the machine is idle and the page cache has no dirty pages, so that work left over from one

@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Scanner;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
@@ -22,6 +23,8 @@ final class LocalBenchmarkCluster implements ComparedSystem {
     private static final Duration COMMAND_MAX = Duration.ofMinutes(2);
     private static final double IDLE_CORES_MAX = 0.25;
     private static final double SAMPLE_SECONDS = 0.5;
+    private static final long DATA_MIB_MAX =
+            Long.parseLong(System.getenv().getOrDefault("BENCH_DISK_MIB_MAX", "40000"));
 
     /**
      * The settings for running a broker cluster through its script.
@@ -55,6 +58,39 @@ final class LocalBenchmarkCluster implements ComparedSystem {
 
     @Override
     public Map<String, Double> run(LoadWorkerRequest request) throws IOException, InterruptedException {
+        startOrResume();
+        try {
+            return worker(request.workload().driver()).call(request);
+        } finally {
+            if (setup.suspendWhenIdle) {
+                suspender = Optional.of(command(List.of(
+                                setup.script.resolveSibling("suspend.sh").toString(), setup.pids.toString()))
+                        .start());
+            }
+        }
+    }
+
+    @Override
+    public void runCommand(List<String> arguments, Duration timeout) throws IOException, InterruptedException {
+        if (started && dataMebibytes() > DATA_MIB_MAX) {
+            System.out.println("restarting the cluster to free disk space");
+            stop();
+        }
+        startOrResume();
+        ProcessBuilder bench = script("bench").redirectErrorStream(true).redirectOutput(Redirect.INHERIT);
+        bench.command().addAll(arguments);
+        execute(bench, timeout);
+    }
+
+    private long dataMebibytes() throws IOException {
+        Path data = setup.pids.endsWith("pids") ? setup.pids.resolve("..") : setup.pids;
+        try (Scanner output = new Scanner(
+                command(List.of("du", "-sm", data.toString())).start().inputReader())) {
+            return output.nextLong();
+        }
+    }
+
+    private void startOrResume() throws IOException, InterruptedException {
         if (!started) {
             started = true;
             try {
@@ -65,15 +101,6 @@ final class LocalBenchmarkCluster implements ComparedSystem {
             }
         }
         resume();
-        try {
-            return worker(request.workload().driver()).call(request);
-        } finally {
-            if (setup.suspendWhenIdle) {
-                suspender = Optional.of(command(List.of(
-                                setup.script.resolveSibling("suspend.sh").toString(), setup.pids.toString()))
-                        .start());
-            }
-        }
     }
 
     @Override
@@ -157,10 +184,13 @@ final class LocalBenchmarkCluster implements ComparedSystem {
     }
 
     private void execute(ProcessBuilder command) throws IOException, InterruptedException {
-        Process process =
-                command.redirectOutput(Redirect.appendTo(setup.log.toFile())).start();
+        execute(command.redirectOutput(Redirect.appendTo(setup.log.toFile())), COMMAND_MAX);
+    }
+
+    private void execute(ProcessBuilder command, Duration timeout) throws IOException, InterruptedException {
+        Process process = command.start();
         process.getOutputStream().close();
-        if (!process.waitFor(COMMAND_MAX.toSeconds(), TimeUnit.SECONDS) || process.exitValue() != 0) {
+        if (!process.waitFor(timeout.toSeconds(), TimeUnit.SECONDS) || process.exitValue() != 0) {
             process.destroyForcibly();
             throw new IOException(String.join(" ", command.command()) + " failed; see " + setup.log);
         }

@@ -8,7 +8,7 @@ record MedianAndRange(double median, double min, double max) {
     /** @param values the values; must not be empty */
     static MedianAndRange of(List<Double> values) {
         List<Double> sorted = values.stream().sorted().toList();
-        return new MedianAndRange(
-                BenchmarkReport.median(sorted).orElseThrow(), sorted.get(0), sorted.get(sorted.size() - 1));
+        double median = (sorted.get((sorted.size() - 1) / 2) + sorted.get(sorted.size() / 2)) / 2;
+        return new MedianAndRange(median, sorted.get(0), sorted.get(sorted.size() - 1));
     }
 }

@@ -30,76 +30,33 @@ class BenchmarkReportTest {
 
     @Test
     void theMedianOfAnEvenNumberLiesBetweenTheTwoInTheMiddle() {
-        assertThat(BenchmarkReport.median(List.of(1.0, 2.0, 10.0))).hasValue(2);
-        assertThat(BenchmarkReport.median(List.of(1.0, 2.0, 4.0, 10.0))).hasValue(3);
-        assertThat(BenchmarkReport.median(List.of())).isEmpty();
+        assertThat(MedianAndRange.of(List.of(1.0, 2.0, 10.0)).median()).isEqualTo(2);
+        assertThat(MedianAndRange.of(List.of(1.0, 2.0, 4.0, 10.0)).median()).isEqualTo(3);
     }
 
     @Test
-    void ratiosAreThoseOfTheMedians() {
-        rate("argosy-async", 100_000, 150_000, 900_000);
-        rate("kafka", 90_000, 100_000, 110_000);
-
-        String text = new BenchmarkReport(entries).markdown();
-
-        assertThat(text)
-                .contains("| produce-1k-4 | argosy-async / kafka | memory of a majority, no fsync"
-                        + " / memory of all in-sync replicas, no fsync | at least 1.30 | 1.50 | met |");
-    }
-
-    @Test
-    void aMissedAimIsCalledMissed() {
-        rate("argosy", 100);
-        rate("kafka-fsync", 100);
-
-        assertThat(new BenchmarkReport(entries).markdown())
-                .contains("argosy / kafka-fsync | fsync on a majority / fsync on all in-sync replicas"
-                        + " | at least 1.20 | 1.00 | **missed** |");
-    }
-
-    @Test
-    void theDefaultIsComparedWithTheSmallerOfItsAsyncRateAndTheDisk() {
-        measured("argosy", 1, "a", Map.of("messagesPerSecond", 90.0, "diskLimitMessagesPerSecond", 95.0));
-        rate("argosy-async", 200);
-
-        assertThat(new BenchmarkReport(entries).markdown())
-                .contains("argosy / smaller of argosy-async and the disk's limit | fsync on a majority"
-                        + " / memory of a majority, no fsync | at least 0.900 | 0.947 | met |");
-    }
-
-    @Test
-    void whatIsOnlyHalfMeasuredGetsNoVerdict() {
-        rate("argosy", 100);
-        rate("rocketmq-batch", 10);
-
-        assertThat(new BenchmarkReport(entries).markdown())
-                .contains("argosy / better of rocketmq-batch and rocketmq-autobatch | fsync on a majority"
-                        + " / memory of a majority, no fsync | at least 4.00 | - |  |");
-    }
-
-    @Test
-    void smallestMedianAndLargestStandInEachCellBesideTheDurability() {
+    void smallestMedianAndLargestStandInEachCellBesideTheDurability() throws IOException {
         rate("kafka", 90_000, 110_000, 100_000);
 
-        assertThat(new BenchmarkReport(entries).markdown())
-                .contains("| kafka | memory of all in-sync replicas, no fsync | 90,000 / **100,000** / 110,000 |")
-                .contains("| 3 | 42/45 |");
+        assertThat(BenchmarkReport.markdown(entries))
+                .contains("| metric | kafka |", "| acknowledged after | memory of all in-sync replicas, no fsync |")
+                .contains("| messagesPerSecond | 90,000 / **100,000** / 110,000 |")
+                .contains("| runs | 3 |", "| undisturbed intervals | 42/45 |");
     }
 
     @Test
-    void aRunThatWasMeasuredAgainCountsOnce() {
+    void aRunThatWasMeasuredAgainCountsOnce() throws IOException {
         measured("kafka", 1, "2026-01-01", Map.of("messagesPerSecond", 1000.0));
         measured("kafka", 1, "2026-01-02", Map.of("messagesPerSecond", 3000.0));
 
-        assertThat(new BenchmarkReport(entries).median(ROW, "kafka", "messagesPerSecond"))
-                .hasValue(3000);
+        assertThat(BenchmarkReport.markdown(entries)).contains("| messagesPerSecond | **3,000** |");
     }
 
     @Test
-    void aRunWithoutAQuietSliceIsMarked() {
+    void aRunWithoutAQuietSliceIsMarked() throws IOException {
         entries.add(new Entry(ROW, "kafka", 1, "a", "abc", 0, 15, Map.of("messagesPerSecond", 500.0)));
 
-        assertThat(new BenchmarkReport(entries).markdown()).contains("0/15 ~ |");
+        assertThat(BenchmarkReport.markdown(entries)).contains("0/15 ~ |");
     }
 
     @Test
@@ -112,16 +69,5 @@ class BenchmarkReportTest {
         assertThat(BenchmarkResultFiles.read(folder))
                 .singleElement()
                 .satisfies(entry -> assertThat(entry.figures()).containsEntry("residentMiB", 7.5));
-    }
-
-    @Test
-    void everyAimIsAboutARowAndEveryRowsContestantExists() {
-        assertThat(PerformanceTarget.ALL)
-                .allSatisfy(
-                        aim -> assertThat(BenchmarkScenario.named(aim.row())).isNotNull());
-        assertThat(BenchmarkScenario.ALL)
-                .allSatisfy(row -> assertThat(row.contestants())
-                        .allSatisfy(name ->
-                                assertThat(BenchmarkedConfiguration.named(name)).isNotNull()));
     }
 }

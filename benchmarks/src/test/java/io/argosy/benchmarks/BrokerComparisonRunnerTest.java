@@ -9,15 +9,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.argosy.benchmarks.BrokerComparisonRunner.Part;
 import io.argosy.benchmarks.ComparisonResultLine.Kind;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
 
 class BrokerComparisonRunnerTest {
 
+    private static final CommandLine BENCH = new CommandLine(new BenchCommand());
+
+    @TempDir
+    Path directory;
+
+    private final List<String> steps = new ArrayList<>();
     private final FakeSystem kafka = new FakeSystem();
     private final FakeSystem rocketmq = new FakeSystem();
     private final List<ComparisonResultLine> lines = new ArrayList<>();
@@ -77,6 +88,79 @@ class BrokerComparisonRunnerTest {
         assertThat(warmUp.isOver(List.of(60.0, 50.0, 40.0, 30.0, 20.0, 10.0))).isTrue();
     }
 
+    @Test
+    void clustersOfUnpublishedPartsTakeTurnsAndAreWarmedUpOnce() throws Exception {
+        runUnpublished(2, "--workloads produce-1k-4,sync-1k --configurations argosy,kafka");
+
+        assertThat(String.join(", ", steps))
+                .isEqualTo("warm-up, 1 argosy produce-1k-4, 1 argosy sync-1k, stop, "
+                        + "warm-up, 1 kafka produce-1k-4, 1 kafka sync-1k, stop, "
+                        + "warm-up, 2 argosy produce-1k-4, 2 argosy sync-1k, stop, "
+                        + "warm-up, 2 kafka produce-1k-4, 2 kafka sync-1k, stop");
+    }
+
+    @Test
+    void completedMeasurementsAreNotRepeated() throws Exception {
+        Files.writeString(Files.createDirectory(directory.resolve("results")).resolve("results.jsonl"), """
+                {"row":"produce-1k-4","contestant":"argosy","run":"1"}
+                {"row":"produce-1k-4","contestant":"kafka","run":"1"}
+                {"row":"sync-1k","contestant":"kafka","run":"1"}
+                """);
+
+        runUnpublished(1, "--workloads produce-1k-4,sync-1k --configurations argosy,kafka");
+
+        assertThat(steps).containsExactly("warm-up", "1 argosy sync-1k", "stop");
+    }
+
+    @Test
+    void workloadThatChangesAClusterPermanentlyGetsItsOwnCluster() throws Exception {
+        runUnpublished(1, "--workloads failover,mixed,sync-1k --configurations argosy");
+
+        assertThat(String.join(", ", steps))
+                .isEqualTo("warm-up, 1 argosy sync-1k, stop, warm-up, 1 argosy failover, stop, 1 argosy mixed, stop");
+    }
+
+    @Test
+    void timeLimitShortensWarmUpAndMeasurementAlike() throws Exception {
+        runUnpublished(1, "--workloads produce-1k-4 --configurations argosy,kafka --minutes 3");
+
+        // Two cluster starts of 55 s, and 10 s around each measurement, leave 50 of 180 s.
+        assertThat(kafka.lastCommand).containsSequence("--warm-up", "8", "--seconds", "16");
+    }
+
+    @Test
+    void failedCommandIsCountedAndLaterOnesStillRun() throws Exception {
+        kafka.failing = true;
+
+        assertThat(runUnpublished(2, "--workloads idle --configurations argosy,kafka"))
+                .isEqualTo(2);
+        assertThat(steps).contains("2 argosy idle");
+    }
+
+    @Test
+    void everyUnpublishedWorkloadIsAValidCommand() throws Exception {
+        List<CommandWorkload> all = CommandWorkload.all();
+        String parts = String.join(",", all.stream().map(CommandWorkload::part).toList());
+        String configurations =
+                String.join(",", CommandWorkload.configurations().keySet());
+
+        runUnpublished(1, "--workloads " + parts + " --configurations " + configurations);
+
+        assertThat(steps)
+                .filteredOn(step -> step.startsWith("1 "))
+                .doesNotHaveDuplicates()
+                .hasSameSizeAs(all);
+    }
+
+    private int runUnpublished(int rounds, String options) throws Exception {
+        return CommandLine.populateCommand(new CommandWorkloadRunner(), options.split(" ", -1))
+                .run(
+                        workload -> workload.configuration().system().equals(KAFKA) ? kafka : new FakeSystem(),
+                        new BrokerComparisonRunner.Settings(rounds, 1),
+                        directory,
+                        "a");
+    }
+
     private ComparisonResults run(Part... parts) throws Exception {
         new BrokerComparisonRunner(
                         Map.of(ARGOSY, new FakeSystem(), BASELINE, new FakeSystem(), KAFKA, kafka, ROCKETMQ, rocketmq),
@@ -88,10 +172,26 @@ class BrokerComparisonRunnerTest {
         return new ComparisonResults(lines);
     }
 
-    private static final class FakeSystem implements ComparedSystem {
+    private final class FakeSystem implements ComparedSystem {
         private final Set<Workload> warm = new HashSet<>();
         private boolean failing;
         private int requests;
+        private List<String> lastCommand = List.of();
+
+        @Override
+        public void runCommand(List<String> arguments, Duration timeout) throws IOException {
+            if (failing) {
+                throw new IOException("the cluster did not start");
+            }
+            lastCommand = arguments;
+            Map<String, String> labels = BENCH.parseArgs(arguments.toArray(String[]::new))
+                    .subcommand()
+                    .matchedOptionValue("--label", Map.of());
+            steps.add(
+                    labels.isEmpty()
+                            ? "warm-up"
+                            : labels.get("run") + " " + labels.get("contestant") + " " + labels.get("row"));
+        }
 
         @Override
         public Map<String, Double> run(LoadWorkerRequest request) throws IOException {
@@ -120,6 +220,7 @@ class BrokerComparisonRunnerTest {
         @Override
         public void stop() {
             warm.clear();
+            steps.add("stop");
         }
     }
 }

@@ -34,6 +34,10 @@ class ScriptOptionsTest {
             verify.sh --long raft         | To select a part, write --part raft
             verify.sh --lint --long       | --lint and --long cannot be combined
             bench.sh --runs               | --runs needs a number from 1 to 1000000
+            bench.sh --rows produce-*,x   | there is no part 'x'
+            bench.sh --configurations x   | there is no configuration 'x'
+            bench.sh --contestants x      | there is no configuration 'x'
+            bench-compare.sh --seconds 9  | --against, --configurations, --warm-up, --seconds and --minutes need an unpublished part
             """)
     void aWrongOptionEndsWithTwoAndOneLine(String call, String line) throws Exception {
         Path scripts = Path.of("..", "scripts");

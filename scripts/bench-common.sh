@@ -1,0 +1,57 @@
+# Sourced by the benchmark scripts, before they parse their options. Each of them sets dir and defines delete_clusters.
+. "$(dirname "$0")/own-cluster.sh"
+
+build_benchmarks() {
+  require_linux "$scripts"
+  . scripts/toolchain.sh
+  ensure_toolchain
+  . scripts/build.sh
+  build_argosy
+}
+
+# Builds, locks the directory, sets commit, and arranges that the clusters are deleted at exit.
+prepare_benchmark() {
+  build_benchmarks
+  mkdir -p "$dir"
+  dir=$(cd "$dir" && pwd)
+  if [ -e "$dir/lock" ] && kill -0 "$(cat "$dir/lock")" 2>/dev/null; then
+    echo "another benchmark (process $(cat "$dir/lock")) is using $dir" >&2
+    exit 1
+  fi
+  echo $$ >"$dir/lock"
+  process=''
+  trap stop_benchmark EXIT
+  trap 'exit 130' INT
+  trap 'exit 143' TERM
+  # A run that was killed can have left servers running.
+  delete_clusters
+
+  # The last commit that changed more than documentation, so that publishing results does not make them outdated.
+  local code=(. ':!*.md' ':!benchmarks/results')
+  commit=$(git log -1 --format=%h -- "${code[@]}" 2>/dev/null || echo unknown)
+  [ -z "$(git status --porcelain --untracked-files=no -- "${code[@]}" 2>/dev/null)" ] || commit=$commit+
+}
+
+stop_benchmark() {
+  trap '' INT TERM
+  # The process group includes the clients, standby replicas, and any script that is starting a cluster.
+  [ -z "$process" ] || kill -KILL -- "-$process" 2>/dev/null || true
+  delete_clusters
+  rm -f "$dir/lock"
+}
+
+# run_logged FILE COMMAND...: runs the command in its own process group, and appends a copy of its output to FILE.
+run_logged() {
+  setsid "${@:2}" > >(tee -a "$1") &
+  process=$!
+  # A signal interrupts this wait, but not a command in the foreground.
+  wait "$process"
+}
+
+# run_benchmark DESCRIPTION COMMAND OPTION...: runs a command of BenchMain that generates its load itself.
+run_benchmark() {
+  echo "made by $ARGOSY_CALLER, which deletes its clusters" >"$dir/own-cluster"
+  echo "commit $commit, $(date -u +%FT%TZ), $(nproc) cores, options: $1" | tee -a "$dir/results.txt"
+  run_logged "$dir/results.txt" "$(java_of_a_jdk)" -XX:+UseParallelGC -Xms1g -Xmx1g -XX:-UsePerfData \
+    -cp "tools/cli/target/argosy-cli/lib/*" io.argosy.benchmarks.BenchMain "${@:2}" --dir "$dir"
+}
