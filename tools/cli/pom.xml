@@ -82,6 +82,13 @@
     </dependency>
     <dependency>
       <groupId>io.argosy</groupId>
+      <artifactId>argosy-server</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.argosy</groupId>
       <artifactId>argosy-archive-s3</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>

@@ -4,6 +4,7 @@ import io.argosy.broker.ConfigReloader.ConfigSource;
 import io.argosy.broker.hosts.MembershipAgent;
 import io.argosy.broker.hosts.ReplicaIdFile;
 import io.argosy.broker.leader.LeaderWiring;
+import io.argosy.broker.leader.access.ClusterSettingsConverter;
 import io.argosy.broker.leader.timer.TransactionCheckProgress;
 import io.argosy.broker.metrics.BackupMetrics;
 import io.argosy.broker.metrics.BrokerMetrics;
@@ -16,10 +17,12 @@ import io.argosy.broker.protocol.rocketmq.ProducerRpcMethods;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.RetryCounts;
 import io.argosy.broker.state.backup.BackupState;
+import io.argosy.broker.state.command.SettingsVersion;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.queue.StoredMessageCounters;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.SettingsStamp;
 import io.argosy.raft.RaftNode;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.node.FatalErrorHandler;
@@ -37,6 +40,7 @@ import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -308,6 +312,11 @@ public final class Broker implements AutoCloseable {
      */
     public boolean hasAllFeatures() {
         return replica.state.features().current() == Feature.LEVEL_SUPPORTED;
+    }
+
+    /** Returns the version of the first settings of a new cluster, which the given broker group manages. */
+    public static SettingsStamp initialSettingsVersion(String brokerGroup) {
+        return ClusterSettingsConverter.toProto(new SettingsVersion(UUID.randomUUID(), 1, brokerGroup, 1));
     }
 
     /**

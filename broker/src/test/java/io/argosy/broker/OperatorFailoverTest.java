@@ -17,9 +17,9 @@ import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.ForgetTopicRequest;
 import io.argosy.proto.v1.SeekGroupRequest;
 import io.argosy.proto.v1.SeekGroupResponse;
-import io.argosy.server.remoting.FrameClient;
-import io.argosy.server.remoting.FrameClient.Reply;
-import io.argosy.server.remoting.FrameClient.Stored;
+import io.argosy.server.remoting.RemotingSocket;
+import io.argosy.server.remoting.RemotingSocket.Received;
+import io.argosy.server.remoting.RemotingSocket.Stored;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -46,7 +46,7 @@ class OperatorFailoverTest {
     @TempDir
     private static Path folder;
 
-    private static final List<FrameClient> connections = new ArrayList<>();
+    private static final List<RemotingSocket> connections = new ArrayList<>();
     private static LocalCluster cluster;
     private static AdminGrpc.AdminBlockingStub admin;
     private static int leader;
@@ -62,7 +62,7 @@ class OperatorFailoverTest {
     private static Responses afterFailover;
 
     /** Its consumer group and its topic, which has one queue, have the same name. */
-    private record Consumer(String name, FrameClient connection) {
+    private record Consumer(String name, RemotingSocket connection) {
 
         /** Creates the topic with two messages and the consumer group, connects, and reads both messages. */
         static Consumer start(String name, String model) throws IOException {
@@ -78,14 +78,14 @@ class OperatorFailoverTest {
 
         /** Connects, and creates the topic with two messages. */
         static Consumer open(String name) throws IOException {
-            Consumer consumer = new Consumer(name, new FrameClient(port, "app", "secret"));
+            Consumer consumer = new Consumer(name, new RemotingSocket(port, "app", "secret"));
             connections.add(consumer.connection);
             consumer.createTopic("old0", "old1");
             return consumer;
         }
 
         void join(String model) throws IOException {
-            ok(connection.request(HEARTBEAT, Map.of(), """
+            ok(connection.call(HEARTBEAT, Map.of(), """
                     {"clientID":"%s","consumerDataSet":[{"groupName":"%s","messageModel":"%s",
                     "subscriptionDataSet":[{"topic":"%s","subString":"*"}]}]}""".formatted(name, name, model, name)));
             assertThat(bodiesFrom(0)).hasSize(2);
@@ -98,8 +98,8 @@ class OperatorFailoverTest {
                             .build())
                     .getStatus());
             for (String body : bodies) {
-                String properties = FrameClient.properties(Map.of("UNIQ_KEY", "id-" + ++messageIds));
-                ok(connection.request(
+                String properties = RemotingSocket.properties(Map.of("UNIQ_KEY", "id-" + ++messageIds));
+                ok(connection.call(
                         SEND,
                         Map.of("producerGroup", "p", "topic", name, "queueId", "0", "properties", properties),
                         body));
@@ -116,7 +116,7 @@ class OperatorFailoverTest {
             createTopic("new0", "new1", "new2");
         }
 
-        Reply pull(long offset, int messagesMax) throws IOException {
+        Received pull(long offset, int messagesMax) throws IOException {
             return request(
                     PULL, Map.of("queueOffset", Long.toString(offset), "maxMsgNums", Integer.toString(messagesMax)));
         }
@@ -137,10 +137,10 @@ class OperatorFailoverTest {
             ok(request(UNREGISTER, Map.of("clientID", name)));
         }
 
-        private Reply request(int code, Map<String, String> fields) throws IOException {
+        private Received request(int code, Map<String, String> fields) throws IOException {
             Map<String, String> all = new HashMap<>(Map.of("consumerGroup", name, "topic", name, "queueId", "0"));
             all.putAll(fields);
-            return connection.request(code, all, "");
+            return connection.call(code, all, "");
         }
     }
 
@@ -209,7 +209,7 @@ class OperatorFailoverTest {
 
     @AfterAll
     static void stop() throws IOException {
-        for (FrameClient connection : connections) {
+        for (RemotingSocket connection : connections) {
             connection.close();
         }
         cluster.close();
@@ -218,7 +218,7 @@ class OperatorFailoverTest {
     @Test
     void aConsumerOfARecreatedTopicContinuesAtItsFirstMessageAndCannotCommitItsOldOffset() throws IOException {
         push.commit(2);
-        Reply stale = push.pull(2, 32);
+        Received stale = push.pull(2, 32);
 
         assertThat(stale.code()).isEqualTo(OFFSET_MOVED);
         assertThat(stale.field("nextBeginOffset")).isEqualTo("0");
@@ -228,7 +228,7 @@ class OperatorFailoverTest {
 
     @Test
     void aBroadcastConsumerOfARecreatedTopicContinuesAtItsFirstMessage() throws IOException {
-        Reply stale = broadcast.pull(2, 32);
+        Received stale = broadcast.pull(2, 32);
 
         assertThat(stale.code()).isEqualTo(RETRY_AT_OFFSET);
         assertThat(stale.field("nextBeginOffset")).isEqualTo("0");
@@ -357,7 +357,7 @@ class OperatorFailoverTest {
         assertThat(status.getCode()).as(status.getMessage()).isEqualTo(AdminCode.ADMIN_CODE_OK);
     }
 
-    private static Reply ok(Reply reply) {
+    private static Received ok(Received reply) {
         assertThat(reply.code()).as(reply.remark()).isZero();
         return reply;
     }

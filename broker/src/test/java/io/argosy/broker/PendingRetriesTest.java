@@ -6,9 +6,9 @@ import static org.awaitility.Awaitility.await;
 import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.proto.v1.DescribeGroupResponse;
 import io.argosy.proto.v1.PendingRetries;
-import io.argosy.server.remoting.FrameClient;
-import io.argosy.server.remoting.FrameClient.Reply;
-import io.argosy.server.remoting.FrameClient.Stored;
+import io.argosy.server.remoting.RemotingSocket;
+import io.argosy.server.remoting.RemotingSocket.Received;
+import io.argosy.server.remoting.RemotingSocket.Stored;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -76,12 +76,12 @@ final class PendingRetriesTest {
         request(cluster, COMMIT, Map.of("commitOffset", Integer.toString(delayLevels.length)));
     }
 
-    private static Reply request(LocalCluster cluster, int code, Map<String, String> fields) throws IOException {
+    private static Received request(LocalCluster cluster, int code, Map<String, String> fields) throws IOException {
         Map<String, String> all = new HashMap<>(Map.of("consumerGroup", "billing", "topic", "orders", "queueId", "0"));
         all.putAll(fields);
         int port = cluster.config(cluster.awaitLeader()).listen().client().port();
-        try (FrameClient client = new FrameClient(port, "app", "unchecked")) {
-            Reply reply = client.request(code, all, code == SEND ? "order" : "");
+        try (RemotingSocket client = new RemotingSocket(port, "app", "unchecked")) {
+            Received reply = client.call(code, all, code == SEND ? "order" : "");
             assertThat(reply.code()).as(reply.remark()).isZero();
             return reply;
         }

@@ -25,9 +25,9 @@ import io.argosy.proto.v2.QueryOffsetPolicy;
 import io.argosy.proto.v2.QueryOffsetRequest;
 import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.TransactionResolution;
-import io.argosy.server.remoting.FrameClient;
-import io.argosy.server.remoting.FrameClient.Reply;
-import io.argosy.server.remoting.FrameClient.Stored;
+import io.argosy.server.remoting.RemotingSocket;
+import io.argosy.server.remoting.RemotingSocket.Received;
+import io.argosy.server.remoting.RemotingSocket.Stored;
 import io.argosy.wire.access.UserSecretCipher;
 import io.argosy.wire.auth.ClusterSecret;
 import io.grpc.Grpc;
@@ -72,8 +72,8 @@ class RemotingMessagesTest {
     private static AdminGrpc.AdminBlockingStub admin;
     private static int leaderPort;
     private static int followerPort;
-    private static FrameClient client;
-    private static FrameClient atLeader;
+    private static RemotingSocket client;
+    private static RemotingSocket atLeader;
     private static int ids;
 
     @BeforeAll
@@ -96,8 +96,8 @@ class RemotingMessagesTest {
         admin = cluster.admin(leader).withDeadline(null);
         leaderPort = cluster.config(leader).listen().client().port();
         followerPort = cluster.config(leader % 3 + 1).listen().client().port();
-        client = new FrameClient(followerPort, "app", SECRET);
-        atLeader = new FrameClient(leaderPort, "app", SECRET);
+        client = new RemotingSocket(followerPort, "app", SECRET);
+        atLeader = new RemotingSocket(leaderPort, "app", SECRET);
     }
 
     @AfterAll
@@ -116,20 +116,20 @@ class RemotingMessagesTest {
         cluster.pass(Duration.ofSeconds(10));
         // Only now: a replica with a producer scans half messages, and pauses in proportion to the time that a scan
         // took.
-        try (FrameClient producer = new FrameClient(followerPort, "app", SECRET)) {
-            ok(producer.request(
+        try (RemotingSocket producer = new RemotingSocket(followerPort, "app", SECRET)) {
+            ok(producer.call(
                     HEARTBEAT,
                     Map.of(),
                     "{\"clientID\":\"p\",\"producerDataSet\":[{\"groupName\":\"checked\"}],\"consumerDataSet\":[]}"));
 
-            Reply check = producer.serverRequest();
+            Received check = producer.serverRequest();
 
             assertThat(check.code()).isEqualTo(CHECK);
             assertThat(check.messages().get(0).body()).isEqualTo("orphan");
             assertThat(check.messages().get(0).properties())
                     .containsEntry("TRAN_MSG", "true")
                     .containsEntry("TRANSACTION_CHECK_TIMES", "1");
-            ok(producer.request(END_TRANSACTION, with(check.fields(), commitBy("checked")), ""));
+            ok(producer.call(END_TRANSACTION, with(check.fields(), commitBy("checked")), ""));
         }
         assertThat(pull("checked", 0).properties()).doesNotContainKeys("TRAN_MSG", "TRANSACTION_CHECK_TIMES");
     }
@@ -137,7 +137,7 @@ class RemotingMessagesTest {
     /** The committer of Apache Flink's sink is such a producer. */
     @Test
     void aProducerWithoutARouteCommitsThroughTheNameServer() throws Exception {
-        Reply half = sendHalf("sink", "record", Map.of());
+        Received half = sendHalf("sink", "record", Map.of());
         Map<String, String> commit = with(
                 commitBy("sink"),
                 Map.of(
@@ -145,12 +145,12 @@ class RemotingMessagesTest {
                         "tranStateTableOffset", half.field("queueOffset"),
                         "commitLogOffset", Long.toString(position(half.field("msgId")))));
 
-        assertThat(client.request(END_TRANSACTION, with(commit, Map.of("bname", "g2")), "")
+        assertThat(client.call(END_TRANSACTION, with(commit, Map.of("bname", "g2")), "")
                         .remark())
                 .contains("another broker group");
-        try (FrameClient committer =
-                new FrameClient(cluster.namesrv().clientAddress().port(), "app", SECRET)) {
-            ok(committer.request(END_TRANSACTION, with(commit, Map.of("bname", "g1/2")), ""));
+        try (RemotingSocket committer =
+                new RemotingSocket(cluster.namesrv().clientAddress().port(), "app", SECRET)) {
+            ok(committer.call(END_TRANSACTION, with(commit, Map.of("bname", "g1/2")), ""));
         }
 
         assertThat(pull("sink", 0).body()).isEqualTo("record");
@@ -158,14 +158,14 @@ class RemotingMessagesTest {
 
     @Test
     void aRelayedSignatureAuthenticatesOnlyTheSignedTransactionAndOutcome() throws Exception {
-        Reply signed = sendHalf("replayed", "signed", Map.of());
-        Reply other = sendHalf("replayed", "other", Map.of());
+        Received signed = sendHalf("replayed", "signed", Map.of());
+        Received other = sendHalf("replayed", "other", Map.of());
         ManagedChannel channel = Grpc.newChannelBuilderForAddress(
                         "127.0.0.1", leaderPort, InsecureChannelCredentials.create())
                 .build();
         try {
             Metadata headers =
-                    FrameClient.relayedHeaders("app", SECRET, "appg1" + position(signed.field("msgId")) + "8");
+                    RemotingSocket.relayedHeaders("app", SECRET, "appg1" + position(signed.field("msgId")) + "8");
             var stub = MessagingServiceGrpc.newBlockingStub(channel)
                     .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
 
@@ -194,7 +194,7 @@ class RemotingMessagesTest {
         }
     }
 
-    private static EndTransactionRequest end(Reply half, TransactionResolution outcome) {
+    private static EndTransactionRequest end(Received half, TransactionResolution outcome) {
         int topicId = Integer.parseInt(half.field("queueOffset"));
         long ticket = position(half.field("msgId")) & ((1L << 58) - 1);
         return EndTransactionRequest.newBuilder()
@@ -290,7 +290,7 @@ class RemotingMessagesTest {
         send("audit", "unrelated", Map.of());
         Stored failed = pull("source", 0);
 
-        Reply withOldPosition = sendBack("relays", failed, Map.of("originTopic", "audit", "offset", "0"));
+        Received withOldPosition = sendBack("relays", failed, Map.of("originTopic", "audit", "offset", "0"));
         ok(sendBack("relays", failed, Map.of("originTopic", "audit")));
         ok(sendBack("relays", failed, Map.of("offset", "0")));
 
@@ -315,7 +315,7 @@ class RemotingMessagesTest {
 
     @Test
     void deadLetterMessagesCountTowardsTheQuotaForIncomingBytes() throws Exception {
-        try (FrameClient limited = new FrameClient(followerPort, "limited", SECRET)) {
+        try (RemotingSocket limited = new RemotingSocket(followerPort, "limited", SECRET)) {
             ok(sendCopy(limited, "flooders", "x".repeat(500_000), 1, 0, Map.of()));
 
             assertThat(sendCopy(limited, "flooders", "x", 1, 0, Map.of()).remark())
@@ -391,8 +391,8 @@ class RemotingMessagesTest {
                 .extracting(Stored::topic)
                 .containsExactly("salaries");
         assertThat(view(client, secret, inShop).code()).isEqualTo(NOT_FOUND);
-        try (FrameClient stranger = new FrameClient(followerPort, "stranger", SECRET)) {
-            Reply rejected = view(stranger, secret, Map.of());
+        try (RemotingSocket stranger = new RemotingSocket(followerPort, "stranger", SECRET)) {
+            Received rejected = view(stranger, secret, Map.of());
             assertThat(rejected.code()).isEqualTo(NOT_FOUND);
             assertThat(rejected.remark()).doesNotContain("salaries");
         }
@@ -400,7 +400,7 @@ class RemotingMessagesTest {
 
     // ---- requests ----
 
-    private static Reply ok(Reply reply) {
+    private static Received ok(Received reply) {
         assertThat(reply.code()).as(reply.remark()).isZero();
         return reply;
     }
@@ -411,22 +411,22 @@ class RemotingMessagesTest {
         return both;
     }
 
-    private static Reply send(
-            FrameClient by, String topic, String body, Map<String, String> properties, Map<String, String> fields)
+    private static Received send(
+            RemotingSocket by, String topic, String body, Map<String, String> properties, Map<String, String> fields)
             throws IOException {
-        String all = FrameClient.properties(with(Map.of("UNIQ_KEY", "id-" + ++ids), properties));
-        return by.request(
+        String all = RemotingSocket.properties(with(Map.of("UNIQ_KEY", "id-" + ++ids), properties));
+        return by.call(
                 SEND,
                 with(Map.of("producerGroup", "p", "topic", topic, "queueId", "0", "properties", all), fields),
                 body);
     }
 
-    private static Reply send(String topic, String body, Map<String, String> properties) throws IOException {
+    private static Received send(String topic, String body, Map<String, String> properties) throws IOException {
         return ok(send(client, topic, body, properties, Map.of()));
     }
 
     /** The producer group has the name of the topic. */
-    private static Reply sendHalf(String topic, String body, Map<String, String> properties) throws IOException {
+    private static Received sendHalf(String topic, String body, Map<String, String> properties) throws IOException {
         return ok(send(
                 client,
                 topic,
@@ -439,8 +439,8 @@ class RemotingMessagesTest {
         return Map.of("producerGroup", producerGroup, "commitOrRollback", "8");
     }
 
-    private static Reply sendCopy(
-            FrameClient by, String group, String body, int count, int max, Map<String, String> properties)
+    private static Received sendCopy(
+            RemotingSocket by, String group, String body, int count, int max, Map<String, String> properties)
             throws IOException {
         return send(
                 by,
@@ -451,7 +451,7 @@ class RemotingMessagesTest {
     }
 
     /** With a limit of 1 retry. */
-    private static Reply sendBack(String group, Stored message, Map<String, String> fields) throws IOException {
+    private static Received sendBack(String group, Stored message, Map<String, String> fields) throws IOException {
         Map<String, String> usual = Map.of(
                 "group",
                 group,
@@ -465,12 +465,12 @@ class RemotingMessagesTest {
                 "1",
                 "maxReconsumeTimes",
                 "1");
-        return client.request(SEND_BACK, with(usual, fields), "");
+        return client.call(SEND_BACK, with(usual, fields), "");
     }
 
     /** At the leader, which knows a topic as soon as a message has created it. */
-    private static Reply tryPull(String topic, long offset) throws IOException {
-        return atLeader.request(
+    private static Received tryPull(String topic, long offset) throws IOException {
+        return atLeader.call(
                 PULL,
                 Map.of(
                         "consumerGroup",
@@ -508,8 +508,8 @@ class RemotingMessagesTest {
         return HexFormat.fromHexDigitsToLong(offsetId, 16, 32);
     }
 
-    private static Reply view(FrameClient by, String offsetId, Map<String, String> fields) throws IOException {
-        return by.request(VIEW, with(fields, Map.of("offset", Long.toString(position(offsetId)))), "");
+    private static Received view(RemotingSocket by, String offsetId, Map<String, String> fields) throws IOException {
+        return by.call(VIEW, with(fields, Map.of("offset", Long.toString(position(offsetId)))), "");
     }
 
     /** Without a topic, as client 4.9.8 asks. The follower applies a message after the leader. */
@@ -519,8 +519,8 @@ class RemotingMessagesTest {
                 .get(0);
     }
 
-    private static Reply search(String topic, String id) throws IOException {
-        return atLeader.request(SEARCH, Map.of("topic", topic, "key", id, "_UNIQUE_KEY_QUERY", "true"), "");
+    private static Received search(String topic, String id) throws IOException {
+        return atLeader.call(SEARCH, Map.of("topic", topic, "key", id, "_UNIQUE_KEY_QUERY", "true"), "");
     }
 
     @Test
@@ -532,8 +532,8 @@ class RemotingMessagesTest {
                     .drain(DrainRequest.newBuilder().setUndo(undo).build());
 
             await().untilAsserted(() -> {
-                for (FrameClient each : List.of(client, atLeader)) {
-                    assertThat(each.request(GET_ROUTE, Map.of("topic", "routed"), "")
+                for (RemotingSocket each : List.of(client, atLeader)) {
+                    assertThat(each.call(GET_ROUTE, Map.of("topic", "routed"), "")
                                     .body()
                                     .toStringUtf8())
                             .contains("/2", "/3")

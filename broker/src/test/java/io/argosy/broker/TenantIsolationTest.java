@@ -37,12 +37,13 @@ import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.Status;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.proto.v2.UpdateOffsetRequest;
+import io.argosy.server.remoting.RemotingFrame;
+import io.argosy.server.remoting.RemotingSocket;
 import io.argosy.wire.access.AuthenticationResult;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -190,20 +191,22 @@ final class TenantIsolationTest {
 
     @Test
     void aWrongSecretIsAuditedAndNoOtherIsCheckedOnItsConnectionUntilItIsAnswered() throws Exception {
+        Map<String, String> wrong = RemotingSocket.signed("viewer", "guessed", Map.of(), ByteString.EMPTY);
         Map<String, String> right = signed(Who.SUPERUSER.name(), ORDERS);
-        try (RemotingSocket socket = new RemotingSocket(one.broker.clientAddress())) {
-            assertThat(socket.ask(ROUTE, right)).contains("queueDatas");
+        try (RemotingSocket socket =
+                new RemotingSocket(one.broker.clientAddress().toString())) {
+            assertThat(socket.call(ROUTE, right, "").text()).contains("queueDatas");
 
-            socket.send(
-                    new RemotingSocket.Request(LIST_TOPICS, 7, RemotingSocket.signed("viewer", "guessed", Map.of())),
-                    new RemotingSocket.Request(ROUTE, 8, right));
+            socket.write(
+                    RemotingFrame.request(LIST_TOPICS, 7, false, wrong, ByteString.EMPTY),
+                    RemotingFrame.request(ROUTE, 8, false, right, ByteString.EMPTY));
 
-            assertThat(socket.next()).contains("\"opaque\":8", "with this secret");
+            assertThat(socket.next().toString()).contains("opaque=8,", "with this secret");
             assertThat(ask(ROUTE, right)).as("on another connection").contains("queueDatas");
-            assertThat(socket.next()).contains("\"opaque\":7", "with this secret");
-            assertThat(socket.ask(ROUTE, right)).contains("queueDatas");
+            assertThat(socket.next().toString()).contains("opaque=7,", "with this secret");
+            assertThat(socket.call(ROUTE, right, "").text()).contains("queueDatas");
         }
-        assertThat(ask(ROUTE, RemotingSocket.signed("searcher", "guessed", ORDERS)))
+        assertThat(ask(ROUTE, RemotingSocket.signed("searcher", "guessed", ORDERS, ByteString.EMPTY)))
                 .contains("with this secret");
         awaitAudit(NoteKind.NOTE_KIND_LOGIN, " log in user:viewer", " log in user:searcher");
     }
@@ -379,13 +382,15 @@ final class TenantIsolationTest {
                         .build());
     }
 
-    private static Map<String, String> signed(String user, Map<String, String> fields) throws GeneralSecurityException {
-        return RemotingSocket.signed(user, RpcAuthorizationMatrixTest.SECRET, fields);
+    private static Map<String, String> signed(String user, Map<String, String> fields) {
+        return RemotingSocket.signed(user, RpcAuthorizationMatrixTest.SECRET, fields, ByteString.EMPTY);
     }
 
     private String ask(int code, Map<String, String> fields) throws IOException {
-        try (RemotingSocket socket = new RemotingSocket(one.broker.clientAddress())) {
-            return socket.ask(code, fields);
+        try (RemotingSocket socket =
+                new RemotingSocket(one.broker.clientAddress().toString())) {
+            RemotingSocket.Received response = socket.call(code, fields, "");
+            return response.remark() + response.text();
         }
     }
 

@@ -2,9 +2,8 @@ package io.argosy.embedded;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.argosy.broker.Broker;
 import io.argosy.broker.BrokerConfig;
-import io.argosy.broker.leader.access.ClusterSettingsConverter;
-import io.argosy.broker.state.command.SettingsVersion;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.ClusterSettings;
@@ -47,8 +46,7 @@ public record Superuser(String name, String secret) {
         ReplaceSettingsRequest first = ReplaceSettingsRequest.newBuilder()
                 .setChanged(0)
                 .setTable(SettingsTable.newBuilder()
-                        .setStamp(ClusterSettingsConverter.toProto(
-                                new SettingsVersion(UUID.randomUUID(), 1, leader.group(), 1)))
+                        .setStamp(Broker.initialSettingsVersion(leader.group()))
                         .setContent(settings.toByteString()))
                 .build();
         ConditionPoller.until("user " + name + " to be created", () -> isStored(first, admin));

@@ -10,7 +10,6 @@ import io.argosy.admin.CliExitCodes;
 import io.argosy.broker.Broker;
 import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.ReplicaAddresses;
-import io.argosy.cli.groups.RemotingSocket;
 import io.argosy.cli.support.Bundles;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
@@ -28,6 +27,7 @@ import io.argosy.namesrv.Namesrv;
 import io.argosy.namesrv.NamesrvConfig;
 import io.argosy.raft.node.FatalErrorHandler;
 import io.argosy.server.config.HostPort;
+import io.argosy.server.remoting.RemotingSocket;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -162,7 +162,7 @@ final class SharedAddressTest {
         for (HostPort server : List.of(shared, namesrv.clientAddress())) {
             try (RemotingSocket socket = new RemotingSocket(server.toString());
                     ArgosyClient client = TestClusters.client(server.toString())) {
-                String route = socket.request(ROUTE, Map.of("topic", "new"), "").body();
+                String route = socket.call(ROUTE, Map.of("topic", "new"), "").text();
 
                 assertThat(Pattern.compile("[\\d.]+:\\d+")
                                 .matcher(route)
@@ -182,16 +182,16 @@ final class SharedAddressTest {
         Map<String, String> group = Map.of("consumerGroup", "remoting");
         try (RemotingSocket other = consumer("other");
                 RemotingSocket reconnected = new RemotingSocket(shared.toString())) {
-            assertThat(other.request(MEMBER_LIST, group, "").body()).contains("other");
+            assertThat(other.call(MEMBER_LIST, group, "").text()).contains("other");
 
-            assertThat(reconnected.request(MEMBER_LIST, group, "").remark()).contains("has not sent a heartbeat");
+            assertThat(reconnected.call(MEMBER_LIST, group, "").remark()).contains("has not sent a heartbeat");
         }
     }
 
     private RemotingSocket consumer(String id) throws IOException {
         RemotingSocket socket = new RemotingSocket(shared.toString());
         String heartbeat = "{\"clientID\":\"" + id + "\",\"consumerDataSet\":[{\"groupName\":\"remoting\"}]}";
-        assertThat(socket.request(HEARTBEAT, Map.of(), heartbeat).code()).isZero();
+        assertThat(socket.call(HEARTBEAT, Map.of(), heartbeat).code()).isZero();
         return socket;
     }
 

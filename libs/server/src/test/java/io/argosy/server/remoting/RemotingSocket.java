@@ -3,6 +3,8 @@ package io.argosy.server.remoting;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
+import io.argosy.server.config.HostPort;
+import io.grpc.Metadata;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -10,7 +12,13 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.zip.DeflaterOutputStream;
@@ -26,18 +34,79 @@ public final class RemotingSocket implements AutoCloseable {
     public static final int HEARTBEAT = 34;
 
     private static final int TIMEOUT_MILLIS = 60_000;
+    private static final int VERSION_4_9_8 = 409;
 
     private final Socket socket;
     private final String user;
     private final String secret;
+    private final Deque<RemotingFrame> serverRequests = new ArrayDeque<>();
+    private final Map<Integer, String> responseBodies = new HashMap<>();
+    private boolean binaryHeaders = true;
     private int opaque;
 
     /** A response, or a request of the server. */
-    public record Received(int code, String remark, Map<String, String> fields, ByteString body) {}
+    public record Received(int code, int opaque, String remark, Map<String, String> fields, ByteString body) {
+
+        public String text() {
+            return body.toStringUtf8();
+        }
+
+        public String field(String name) {
+            return fields.getOrDefault(name, "");
+        }
+
+        /** The messages in the body. */
+        public List<Stored> messages() {
+            List<Stored> messages = new ArrayList<>();
+            ByteBuffer in = body.asReadOnlyByteBuffer().slice();
+            while (in.hasRemaining()) {
+                ByteBuffer one = in.slice(in.position(), in.getInt(in.position()));
+                in.position(in.position() + one.remaining());
+                messages.add(Stored.decode(one));
+            }
+            return messages;
+        }
+    }
+
+    /** A message as a client decodes it. */
+    public record Stored(
+            String topic, String body, Map<String, String> properties, int reconsumeTimes, long host, long position) {
+
+        public String offsetId() {
+            return String.format(Locale.ROOT, "%016X%016X", host, position);
+        }
+
+        public String id() {
+            return properties.getOrDefault(RemotingProperties.ID, offsetId());
+        }
+
+        private static Stored decode(ByteBuffer in) {
+            long position = in.getLong(28);
+            long host = in.getLong(64);
+            int reconsumeTimes = in.getInt(72);
+            in.position(84);
+            String body = text(in, in.getInt());
+            String topic = text(in, in.get() & 0xff);
+            return new Stored(
+                    topic, body, RemotingProperties.parse(text(in, in.getShort())), reconsumeTimes, host, position);
+        }
+
+        private static String text(ByteBuffer in, int length) {
+            byte[] bytes = new byte[length];
+            in.get(bytes);
+            return new String(bytes, UTF_8);
+        }
+    }
 
     /** @param user empty for a client without a key */
     public RemotingSocket(int port, String user, String secret) throws IOException {
         this(new Socket(InetAddress.getLoopbackAddress(), port), user, secret);
+    }
+
+    /** Connects a client that has no key and sends its headers as JSON. */
+    public RemotingSocket(String address) throws IOException {
+        this(new Socket(HostPort.parse(address).host(), HostPort.parse(address).port()), "", "");
+        binaryHeaders = false;
     }
 
     public RemotingSocket(Socket socket, String user, String secret) throws IOException {
@@ -66,6 +135,23 @@ public final class RemotingSocket implements AutoCloseable {
         return RemotingProperties.text(properties);
     }
 
+    /** The headers with which a name server relays a request whose signed bytes are the content. */
+    public static Metadata relayedHeaders(String user, String secret, String content) {
+        Metadata headers = new Metadata();
+        headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), "relayed");
+        new RemotingSignature(user, content.getBytes(UTF_8), signature(secret, content, ByteString.EMPTY))
+                .putInto(headers);
+        return headers;
+    }
+
+    /** Returns the fields with an access key and a signature. */
+    public static Map<String, String> signed(String user, String secret, Map<String, String> fields, ByteString body) {
+        Map<String, String> all = new TreeMap<>(fields);
+        all.put("AccessKey", user);
+        all.put("Signature", signature(secret, String.join("", all.values()), body));
+        return all;
+    }
+
     /** Returns a zlib stream of this many zero bytes. */
     public static ByteString compressedZeros(int bytes) throws IOException {
         ByteArrayOutputStream compressed = new ByteArrayOutputStream();
@@ -90,11 +176,18 @@ public final class RemotingSocket implements AutoCloseable {
         return ByteString.copyFrom(batch.flip());
     }
 
-    /** Sends a request and returns its response. Requests of the server are skipped. */
+    /** Sends a request and returns its response. Requests of the server are kept for {@link #serverRequest}. */
     public Received call(int code, Map<String, String> fields, ByteString body) throws IOException {
         send(code, fields, body);
         RemotingFrame frame = read();
         while (!frame.isResponse() || frame.opaque() != opaque) {
+            if (!frame.isResponse()) {
+                serverRequests.add(frame);
+                String response = responseBodies.get(frame.code());
+                if (response != null) {
+                    write(frame.answer(0, "", Map.of(), ByteString.copyFromUtf8(response)));
+                }
+            }
             frame = read();
         }
         return received(frame);
@@ -106,14 +199,27 @@ public final class RemotingSocket implements AutoCloseable {
 
     /** Sends a request without waiting for its response. */
     public void send(int code, Map<String, String> fields, ByteString body) throws IOException {
-        Map<String, String> all = new TreeMap<>(fields);
-        if (!user.isEmpty()) {
-            all.put("AccessKey", user);
-            all.put("Signature", signature(String.join("", all.values()), body));
+        Map<String, String> all = user.isEmpty() ? fields : signed(user, secret, fields, body);
+        write(new RemotingFrame(binaryHeaders, code, 0, VERSION_4_9_8, ++opaque, 0, "", all, body));
+    }
+
+    /** Sends all frames in one write. */
+    public void write(RemotingFrame... frames) throws IOException {
+        ByteString bytes = ByteString.EMPTY;
+        for (RemotingFrame frame : frames) {
+            bytes = bytes.concat(ByteString.copyFrom(frame.encodeHead())).concat(frame.body());
         }
-        RemotingFrame frame = new RemotingFrame(true, code, 0, 409, ++opaque, 0, "", all, body);
-        socket.getOutputStream()
-                .write(ByteString.copyFrom(frame.encodeHead()).concat(body).toByteArray());
+        socket.getOutputStream().write(bytes.toByteArray());
+    }
+
+    /** Responds with this body to the server's requests of one code that arrive during a call. */
+    public void respondTo(int code, String body) {
+        responseBodies.put(code, body);
+    }
+
+    /** Waits for the next request that the server sends. */
+    public Received serverRequest() throws IOException {
+        return received(serverRequests.isEmpty() ? read() : serverRequests.remove());
     }
 
     /** Returns the next frame of either direction. */
@@ -122,10 +228,10 @@ public final class RemotingSocket implements AutoCloseable {
     }
 
     private static Received received(RemotingFrame frame) {
-        return new Received(frame.code(), frame.remark(), frame.fields(), frame.body());
+        return new Received(frame.code(), frame.opaque(), frame.remark(), frame.fields(), frame.body());
     }
 
-    private String signature(String values, ByteString body) {
+    private static String signature(String secret, String values, ByteString body) {
         try {
             Mac mac = Mac.getInstance("HmacSHA1");
             mac.init(new SecretKeySpec(secret.getBytes(UTF_8), "HmacSHA1"));

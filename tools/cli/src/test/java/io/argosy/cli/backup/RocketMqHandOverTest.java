@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.cli.TestClusters;
-import io.argosy.cli.groups.RemotingSocket;
-import io.argosy.cli.groups.RemotingSocket.Response;
 import io.argosy.client.ArgosyClient;
+import io.argosy.server.remoting.RemotingSocket;
+import io.argosy.server.remoting.RemotingSocket.Received;
 import io.argosy.wire.testing.Background;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
@@ -146,7 +146,7 @@ class RocketMqHandOverTest {
         });
     }
 
-    private static List<Response> sendPullAndCommit(RemotingSocket client) throws IOException {
+    private static List<Received> sendPullAndCommit(RemotingSocket client) throws IOException {
         Map<String, String> fields = Map.of(
                 "topic", "orders",
                 "queueId", "0",
@@ -158,9 +158,9 @@ class RocketMqHandOverTest {
                 "subscription", "*");
         Map<String, String> send = Map.of("topic", "orders", "queueId", "0", "producerGroup", "shop");
         return List.of(
-                client.request(REMOTING_SEND, send, "order"),
-                client.request(REMOTING_PULL, fields, ""),
-                client.request(REMOTING_COMMIT, fields, ""));
+                client.call(REMOTING_SEND, send, "order"),
+                client.call(REMOTING_PULL, fields, ""),
+                client.call(REMOTING_COMMIT, fields, ""));
     }
 
     private ClientException sendUntilRejected(Producer producer, Set<String> sent) {

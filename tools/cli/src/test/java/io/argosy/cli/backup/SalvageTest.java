@@ -13,7 +13,6 @@ import io.argosy.archive.ArchiveKeys;
 import io.argosy.archive.ObjectStore;
 import io.argosy.archive.ObjectStores;
 import io.argosy.broker.leader.backup.BackupConfig;
-import io.argosy.cli.groups.RemotingSocket;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.Compression;
@@ -24,6 +23,7 @@ import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SimpleConsumer;
 import io.argosy.client.Transaction;
 import io.argosy.client.TransactionDecision;
+import io.argosy.server.remoting.RemotingSocket;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -237,10 +237,9 @@ class SalvageTest {
         try (var socket =
                 new RemotingSocket(site.config(site.leader()).listen().client().toString())) {
             await().untilAsserted(() -> {
-                RemotingSocket.Response response = socket.request(REMOTING_PULL, pull, "");
-                bodies.add(response.body());
-                pull.put(
-                        "queueOffset", response.fields().path("nextBeginOffset").asText(pull.get("queueOffset")));
+                RemotingSocket.Received response = socket.call(REMOTING_PULL, pull, "");
+                bodies.add(response.text());
+                pull.put("queueOffset", response.fields().getOrDefault("nextBeginOffset", pull.get("queueOffset")));
                 assertThat(pull).as(response.toString()).containsEntry("queueOffset", "4");
             });
         }

@@ -4,16 +4,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.health.HealthIssueKind;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.cli.connection.ClusterConnectionOptions;
-import io.argosy.cli.groups.RemotingSocket.Response;
 import io.argosy.embedded.DevCluster;
 import io.argosy.embedded.DevPorts;
+import io.argosy.server.remoting.RemotingSocket;
+import io.argosy.server.remoting.RemotingSocket.Received;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -71,13 +71,13 @@ final class RemotingSetupTest {
                 .get("secret")
                 .asText();
         try (RemotingSocket nameServer = new RemotingSocket(cluster.endpoints().split("[;,]", -1)[0])) {
-            Response route = await().atMost(PATIENCE)
-                    .until(() -> nameServer.request(ROUTE, Map.of("topic", "TBW102"), ""), any -> any.code() == 0);
+            Received route = await().atMost(PATIENCE)
+                    .until(() -> nameServer.call(ROUTE, Map.of("topic", "TBW102"), ""), any -> any.code() == 0);
             address = new ObjectMapper()
-                    .readTree(route.body())
+                    .readTree(route.text())
                     .at("/brokerDatas/0/brokerAddrs/0")
                     .asText();
-            assertThat(route.body()).as("no producer may send to it").contains("\"writeQueueNums\":0");
+            assertThat(route.text()).as("no producer may send to it").contains("\"writeQueueNums\":0");
         }
         RemotingSocket producer = connect();
         await().atMost(PATIENCE).until(() -> createTopic(producer, "events", 1).code() == 0);
@@ -108,19 +108,19 @@ final class RemotingSetupTest {
         return socket;
     }
 
-    private static Response ok(Response response) {
+    private static Received ok(Received response) {
         assertThat(response.code()).as(response.remark()).isZero();
         return response;
     }
 
-    private static Response createTopic(RemotingSocket client, String topic, int queues) throws IOException {
+    private static Received createTopic(RemotingSocket client, String topic, int queues) throws IOException {
         String count = Integer.toString(queues);
-        return client.request(
+        return client.call(
                 CREATE_TOPIC, Map.of("topic", topic, "readQueueNums", count, "writeQueueNums", count, "perm", "6"), "");
     }
 
     private static void send(RemotingSocket client, String topic, String properties, String body) throws IOException {
-        ok(client.request(
+        ok(client.call(
                 SEND, Map.of("topic", topic, "producerGroup", "p", "queueId", "0", "properties", properties), body));
     }
 
@@ -136,7 +136,7 @@ final class RemotingSetupTest {
     /** @param mode more members of the heartbeat's JSON object, each with its comma */
     private RemotingSocket consumer(String id, String group, String mode, String... subscriptions) throws IOException {
         RemotingSocket client = connect();
-        ok(client.request(
+        ok(client.call(
                 HEARTBEAT,
                 Map.of(),
                 "{\"clientID\":\"%s\",\"consumerDataSet\":[{%s\"groupName\":\"%s\",\"subscriptionDataSet\":[%s]}]}"
@@ -152,19 +152,19 @@ final class RemotingSetupTest {
         return fields;
     }
 
-    private static Response pull(RemotingSocket client, String group, String topic, String... more) throws IOException {
+    private static Received pull(RemotingSocket client, String group, String topic, String... more) throws IOException {
         Map<String, String> fields = queue(group, topic, more);
         fields.put("queueOffset", "0");
-        return client.request(PULL, fields, "");
+        return client.call(PULL, fields, "");
     }
 
-    private Response asOperator(int code, String group) throws IOException, GeneralSecurityException {
+    private Received asOperator(int code, String group) throws IOException, GeneralSecurityException {
         Map<String, String> fields = new TreeMap<>(Map.of("AccessKey", "operator", "consumerGroup", group));
         Mac mac = Mac.getInstance("HmacSHA1");
         mac.init(new SecretKeySpec(operatorSecret.getBytes(UTF_8), "HmacSHA1"));
         byte[] signature = mac.doFinal(String.join("", fields.values()).getBytes(UTF_8));
         fields.put("Signature", Base64.getEncoder().encodeToString(signature));
-        return connect().request(code, fields, "");
+        return connect().call(code, fields, "");
     }
 
     private void assertDiagnosis(String group, String code, int exitCode, String... words) throws IOException {
@@ -179,17 +179,14 @@ final class RemotingSetupTest {
         RemotingSocket bills = consumer("a", "disjoint", "", tags("events", "bill"));
         RemotingSocket parcels = consumer("b", "disjoint", "", tags("events", "parcel"));
 
-        assertThat(ok(bills.request(MEMBER_LIST, Map.of("consumerGroup", "disjoint"), ""))
-                        .body())
+        assertThat(ok(bills.call(MEMBER_LIST, Map.of("consumerGroup", "disjoint"), ""))
+                        .text())
                 .isEqualTo("{\"consumerIdList\":[\"a\"]}");
-        ok(parcels.request(COMMIT, queue("disjoint", "events", "commitOffset", "1"), ""));
-        ok(bills.request(COMMIT, queue("disjoint", "events", "commitOffset", "2"), ""));
+        ok(parcels.call(COMMIT, queue("disjoint", "events", "commitOffset", "1"), ""));
+        ok(bills.call(COMMIT, queue("disjoint", "events", "commitOffset", "2"), ""));
 
-        assertThat(ok(bills.request(QUERY_OFFSET, queue("disjoint", "events"), ""))
-                        .fields()
-                        .path("offset")
-                        .asInt())
-                .isEqualTo(2);
+        assertThat(ok(bills.call(QUERY_OFFSET, queue("disjoint", "events"), "")).field("offset"))
+                .isEqualTo("2");
         assertThat(run("group", "describe", "disjoint", "-o", "json")
                         .json()
                         .get("lag")
@@ -206,10 +203,10 @@ final class RemotingSetupTest {
         send(events, "%RETRY%retrying", "RETRY_TOPIC\u0001events\u0002", "failed-event");
         send(refunds, "%RETRY%retrying", "RETRY_TOPIC\u0001refunds\u0002", "failed-refund");
 
-        assertThat(ok(pull(events, "retrying", "%RETRY%retrying")).body())
+        assertThat(ok(pull(events, "retrying", "%RETRY%retrying")).text())
                 .contains("failed-event")
                 .doesNotContain("failed-refund");
-        assertThat(ok(pull(refunds, "retrying", "%RETRY%retrying")).body())
+        assertThat(ok(pull(refunds, "retrying", "%RETRY%retrying")).text())
                 .contains("failed-refund")
                 .doesNotContain("failed-event");
     }
@@ -219,7 +216,7 @@ final class RemotingSetupTest {
         String topic = "%RETRY%failing";
         RemotingSocket client = consumer(
                 "a", "failing", "\"consumeType\":\"CONSUME_PASSIVELY\",", tags("events", "*"), tags(topic, "*"));
-        ok(client.request(COMMIT, queue("failing", "events", "commitOffset", "2"), ""));
+        ok(client.call(COMMIT, queue("failing", "events", "commitOffset", "2"), ""));
         send(client, topic, "DELAY\u000118\u0002KEYS\u0001order-7\u0002", "waiting");
         send(client, topic, "", "due");
         send(client, topic, "", "due");
@@ -228,7 +225,7 @@ final class RemotingSetupTest {
         assertThat(run("group", "list").out()).contains("RETRIES");
         assertThat(run("timer", "list", topic, "-o", "json").out()).contains("order-7");
 
-        ok(client.request(COMMIT, queue("failing", topic, "commitOffset", "1"), ""));
+        ok(client.call(COMMIT, queue("failing", topic, "commitOffset", "1"), ""));
 
         assertThat(run("group", "explain", "failing", "--for=1ms").out())
                 .contains("2 messages failed", "(1 due now)")
@@ -248,14 +245,11 @@ final class RemotingSetupTest {
                         .code())
                 .isZero();
 
-        ok(client.request(COMMIT, queue("replaying", "events", "commitOffset", "2"), ""));
-        ok(client.request(COMMIT, queue("replaying", "events", "commitOffset", "1"), ""));
+        ok(client.call(COMMIT, queue("replaying", "events", "commitOffset", "2"), ""));
+        ok(client.call(COMMIT, queue("replaying", "events", "commitOffset", "1"), ""));
 
-        assertThat(client.request(QUERY_OFFSET, queue("replaying", "events"), "")
-                        .fields()
-                        .path("offset")
-                        .asInt())
-                .isEqualTo(1);
+        assertThat(client.call(QUERY_OFFSET, queue("replaying", "events"), "").field("offset"))
+                .isEqualTo("1");
     }
 
     @Test
@@ -286,9 +280,9 @@ final class RemotingSetupTest {
     void aPullWithANewerTagFilterSkipsNothing() throws Exception {
         RemotingSocket client = consumer("a", "widened", "", tags("events", "bill"));
 
-        assertThat(ok(pull(client, "widened", "events", "subVersion", "1")).body())
+        assertThat(ok(pull(client, "widened", "events", "subVersion", "1")).text())
                 .doesNotContain("first-parcel");
-        assertThat(ok(pull(client, "widened", "events", "subVersion", "2")).body())
+        assertThat(ok(pull(client, "widened", "events", "subVersion", "2")).text())
                 .contains("first-parcel");
     }
 
@@ -299,15 +293,15 @@ final class RemotingSetupTest {
         String info = "{\"mqTable\":{{\"queueId\":0}:{}},\"subscriptionSet\":[%s]}";
         String[] newer = {"expressionType", "SQL92", "subVersion", "2"};
 
-        client.responses.put(RUNNING_INFO, info.replace("%s", subscription("events", "SQL92", "a = 1", 2)));
+        client.respondTo(RUNNING_INFO, info.replace("%s", subscription("events", "SQL92", "a = 1", 2)));
         for (int i = 0; i < 3; i++) {
             assertThat(pull(client, "sql", "events", newer).code()).isEqualTo(SUBSCRIPTION_NOT_LATEST);
         }
 
-        client.responses.put(RUNNING_INFO, info.replace("%s", subscription("events", "SQL92", filter, 2)));
+        client.respondTo(RUNNING_INFO, info.replace("%s", subscription("events", "SQL92", filter, 2)));
         await().atMost(PATIENCE)
                 .untilAsserted(() ->
-                        assertThat(pull(client, "sql", "events", newer).body()).contains("first-bill"));
+                        assertThat(pull(client, "sql", "events", newer).text()).contains("first-bill"));
     }
 
     @Test
@@ -334,7 +328,7 @@ final class RemotingSetupTest {
             assertThat(run("group", "describe", group).out()).contains("broadcasting consumers");
             await().atMost(PATIENCE)
                     .untilAsserted(() -> assertThat(
-                                    asOperator(CONSUMER_CONNECTION, group).body())
+                                    asOperator(CONSUMER_CONNECTION, group).text())
                             .contains("BROADCASTING", "CONSUME_FROM_FIRST_OFFSET", "CONSUME_PASSIVELY", "\"red\""));
         }
         assertDiagnosis("java-caches", "KEEPS", CliExitCodes.OK, "java-caches");
@@ -344,15 +338,14 @@ final class RemotingSetupTest {
     void toolsSeeMessagesInFlightAndExactStoreTimes() throws Exception {
         RemotingSocket client = consumer("a", "working", "", tags("events", "*"));
         ok(pull(client, "working", "events"));
-        ok(client.request(COMMIT, queue("working", "events", "commitOffset", "1"), ""));
+        ok(client.call(COMMIT, queue("working", "events", "commitOffset", "1"), ""));
 
-        JsonNode earliest = ok(client.request(EARLIEST_STORE_TIME, queue("working", "events"), ""))
+        Map<String, String> earliest = ok(client.call(EARLIEST_STORE_TIME, queue("working", "events"), ""))
                 .fields();
 
         // The only consumed message is the earliest one.
-        assertThat(ok(asOperator(CONSUMER_PROGRESS, "working")).body())
-                .contains("\"consumerOffset\":1,\"lastTimestamp\":"
-                        + earliest.get("timestamp").asText() + ",\"pullOffset\":2");
+        assertThat(ok(asOperator(CONSUMER_PROGRESS, "working")).text())
+                .contains("\"consumerOffset\":1,\"lastTimestamp\":" + earliest.get("timestamp") + ",\"pullOffset\":2");
     }
 
     @Test
