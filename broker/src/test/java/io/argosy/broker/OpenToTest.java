@@ -1,11 +1,9 @@
 package io.argosy.broker;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.google.protobuf.ByteString;
 import io.argosy.broker.RpcAuthorizationMatrixTest.Needs;
 import io.argosy.broker.RpcAuthorizationMatrixTest.Row;
 import io.argosy.broker.RpcAuthorizationMatrixTest.Who;
@@ -17,12 +15,10 @@ import io.argosy.proto.v1.DescribeSettingsRequest;
 import io.argosy.proto.v1.ListTopicsRequest;
 import io.argosy.proto.v1.ReplaceSettingsRequest;
 import io.argosy.proto.v1.SealSecretRequest;
-import io.argosy.proto.v1.SettingsStamp;
-import io.argosy.proto.v1.SettingsTable;
 import io.argosy.proto.v1.User;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.server.config.HostPort;
-import io.argosy.wire.access.UserSecretCipher;
+import io.argosy.server.remoting.RemotingSocket;
 import io.argosy.wire.grpc.PeerEndpoints;
 import io.argosy.wire.protocol.ClientHeaders;
 import io.grpc.Attributes;
@@ -31,9 +27,6 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
-import java.io.BufferedOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -43,16 +36,12 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketAddress;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -100,38 +89,18 @@ final class OpenToTest {
     }
 
     private void access(FileConfiguredBroker one, AccessMode mode) {
-        SecureRandom random = new SecureRandom();
-        UserSecretCipher keeper = UserSecretCipher.fresh(random);
-        ClusterSettings settings = ClusterSettings.newBuilder()
+        List<User.Builder> users = List.of(
+                User.newBuilder().setName(Who.WITHOUT_RIGHTS.name()),
+                User.newBuilder().setName(Who.SUPERUSER.name()).setSuperuser(true));
+        ClusterSettings settings = AccessSettings.withUsers(one.secret, RpcAuthorizationMatrixTest.SECRET, users)
                 .setAccess(mode)
-                .addAllLockedKeys(keeper.wrappedWith(one.secret, random))
-                .addUsers(User.newBuilder()
-                        .setName(Who.WITHOUT_RIGHTS.name())
-                        .addSecrets(keeper.encrypt(RpcAuthorizationMatrixTest.SECRET.getBytes(UTF_8), random)))
-                .addUsers(User.newBuilder()
-                        .setName(Who.SUPERUSER.name())
-                        .setSuperuser(true)
-                        .addSecrets(keeper.encrypt(RpcAuthorizationMatrixTest.SECRET.getBytes(UTF_8), random)))
                 .build();
-        SettingsTable table = SettingsTable.newBuilder()
-                .setStamp(SettingsStamp.newBuilder()
-                        .setClusterId(ByteString.copyFrom(new byte[16]))
-                        .setEra(1)
-                        .setHome("g1")
-                        .setVersion(++version))
-                .setContent(settings.toByteString())
-                .build();
-        assertThat(one.admin()
-                        .replaceSettings(ReplaceSettingsRequest.newBuilder()
-                                .setTable(table)
-                                .build())
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(AdminCode.ADMIN_CODE_OK);
+        ReplaceSettingsRequest request = AccessSettings.replacement(settings, ++version);
+        assertThat(one.admin().replaceSettings(request).getStatus().getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
         assertThat(one.admin()
                         .describeSettings(DescribeSettingsRequest.getDefaultInstance())
                         .getTable())
-                .isEqualTo(table);
+                .isEqualTo(request.getTable());
     }
 
     private String answer(ManagedChannel channel, MethodDescriptor<?, ?> method, Who who, boolean elsewhere) {
@@ -317,27 +286,12 @@ final class OpenToTest {
 
     /** @param secret empty for a client without a key */
     private String classicRoute(FileConfiguredBroker one, InetAddress from, String secret) throws Exception {
-        String user = Who.WITHOUT_RIGHTS.name();
-        String topic = ClientRequests.TOPIC.getName();
-        String fields = "\"topic\":\"" + topic + "\"";
-        if (!secret.isEmpty()) {
-            Mac mac = Mac.getInstance("HmacSHA1");
-            mac.init(new SecretKeySpec(secret.getBytes(UTF_8), "HmacSHA1"));
-            fields += ",\"AccessKey\":\"" + user + "\",\"Signature\":\""
-                    + Base64.getEncoder().encodeToString(mac.doFinal((user + topic).getBytes(UTF_8))) + "\"";
-        }
-        byte[] header = ("{\"code\":105,\"flag\":0,\"language\":\"JAVA\",\"opaque\":1,\"version\":475,\"extFields\":{"
-                        + fields + "}}")
-                .getBytes(UTF_8);
+        String user = secret.isEmpty() ? "" : Who.WITHOUT_RIGHTS.name();
         InetSocketAddress to = one.broker.clientAddress().resolve();
-        try (Socket socket = new Socket(to.getAddress(), to.getPort(), from, 0)) {
-            DataOutputStream out = new DataOutputStream(new BufferedOutputStream(socket.getOutputStream()));
-            out.writeInt(Integer.BYTES + header.length);
-            out.writeInt(header.length);
-            out.write(header);
-            out.flush();
-            DataInputStream in = new DataInputStream(socket.getInputStream());
-            return new String(in.readNBytes(in.readInt()), UTF_8);
+        try (RemotingSocket socket =
+                new RemotingSocket(new Socket(to.getAddress(), to.getPort(), from, 0), user, secret)) {
+            RemotingSocket.Received response = socket.call(105, Map.of("topic", ClientRequests.TOPIC.getName()), "");
+            return response.remark() + response.text();
         }
     }
 }

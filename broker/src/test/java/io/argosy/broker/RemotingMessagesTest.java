@@ -1,11 +1,9 @@
 package io.argosy.broker;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.api.RecallHandle;
-import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.ClusterSettings;
@@ -28,7 +26,6 @@ import io.argosy.proto.v2.TransactionResolution;
 import io.argosy.server.remoting.RemotingSocket;
 import io.argosy.server.remoting.RemotingSocket.Received;
 import io.argosy.server.remoting.RemotingSocket.Stored;
-import io.argosy.wire.access.UserSecretCipher;
 import io.argosy.wire.auth.ClusterSecret;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
@@ -37,7 +34,6 @@ import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -79,18 +75,13 @@ class RemotingMessagesTest {
     @BeforeAll
     static void start() throws Exception {
         cluster = LocalCluster.start(folder, 3);
-        SecureRandom random = new SecureRandom();
-        UserSecretCipher keeper = UserSecretCipher.fresh(random);
-        ClusterSettings.Builder settings = ClusterSettings.newBuilder()
-                .setAccess(AccessMode.ACCESS_MODE_ON)
-                .addNamespaces("shop")
-                .addAllLockedKeys(keeper.wrappedWith(ClusterSecret.load(cluster.secretFile), random));
-        for (User.Builder user : List.of(
+        List<User.Builder> users = List.of(
                 User.newBuilder().setName("app").setSuperuser(true),
                 User.newBuilder().setName("limited").setSuperuser(true).setBytesIn(1000),
-                User.newBuilder().setName("stranger"))) {
-            settings.addUsers(user.addSecrets(keeper.encrypt(SECRET.getBytes(UTF_8), random)));
-        }
+                User.newBuilder().setName("stranger"));
+        ClusterSettings.Builder settings = AccessSettings.withUsers(
+                        ClusterSecret.load(cluster.secretFile), SECRET, users)
+                .addNamespaces("shop");
         new SharedTable(cluster).replace(settings.build());
         int leader = cluster.awaitLeader();
         admin = cluster.admin(leader).withDeadline(null);

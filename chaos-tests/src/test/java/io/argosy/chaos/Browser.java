@@ -14,7 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -205,12 +204,6 @@ final class Browser implements AutoCloseable {
     /** @param name such as {@code Europe/Berlin} */
     void zone(String name) throws Exception {
         ask("Emulation.setTimezoneOverride", Map.of("timezoneId", name));
-    }
-
-    /** Of the whole page, as PNG. */
-    void picture(Path file) throws Exception {
-        JsonNode shot = ask("Page.captureScreenshot", Map.of("format", "png", "captureBeyondViewport", true));
-        Files.write(file, Base64.getDecoder().decode(shot.path("data").asText()));
     }
 
     @Override

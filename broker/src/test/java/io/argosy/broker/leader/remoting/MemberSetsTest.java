@@ -13,6 +13,7 @@ import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.RawFilterExpression;
 import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.core.ToyLeadership;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.protocol.rocketmq.RemotingRpcMethods;
 import io.argosy.broker.state.command.CreateTopic;
@@ -53,7 +54,7 @@ final class MemberSetsTest {
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final ManualTimers timers = new ManualTimers();
-    private final RemotingGroupCoordinatorTest.Terms terms = new RemotingGroupCoordinatorTest.Terms();
+    private final ToyLeadership terms = new ToyLeadership();
     private final TopicAccessChecker uses = new TopicAccessChecker(leader.topics, ALLOW_ALL);
     private final RemotingGroupCoordinator members = new RemotingGroupCoordinator(uses, terms, timers);
     private final RemotingGroupRegistry groups = members.published();
@@ -61,7 +62,7 @@ final class MemberSetsTest {
 
     @BeforeEach
     void lead() {
-        terms.become(1, true);
+        terms.leads(1, 1);
         timers.advance(RemotingGroupCoordinator.GRACE_PERIOD.plus(MOMENT));
     }
 
@@ -244,7 +245,7 @@ final class MemberSetsTest {
 
     @Test
     void aNewLeaderKeepsTheSetsWhileMembersReturn() {
-        terms.become(2, true);
+        terms.leads(2, 1);
 
         LeaderFixture.Answer first = watch(member("a1", "t:x").addKnown("a1").addKnown("a2"));
         LeaderFixture.Answer second = watch(member("b", "t:y").addKnown("b"));

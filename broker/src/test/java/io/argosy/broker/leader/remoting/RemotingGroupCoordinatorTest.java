@@ -8,9 +8,9 @@ import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.api.CallContext;
-import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.core.ToyLeadership;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.protocol.rocketmq.RemotingRpcMethods;
 import io.argosy.broker.state.command.CreateTopic;
@@ -23,13 +23,10 @@ import io.argosy.proto.v1.WatchMembersRequest;
 import io.argosy.proto.v1.WatchMembersResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Resource;
-import io.argosy.raft.ReplicaId;
 import io.argosy.wire.access.AuthenticationResult;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -41,35 +38,15 @@ final class RemotingGroupCoordinatorTest {
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final ManualTimers timers = new ManualTimers();
-    private final Terms terms = new Terms();
+    private final ToyLeadership terms = new ToyLeadership();
     private final TopicAccessChecker uses = new TopicAccessChecker(leader.topics, ALLOW_ALL);
     private final RemotingGroupCoordinator members = new RemotingGroupCoordinator(uses, terms, timers, WAITING_MAX);
     private final QueueLockTable locks = new QueueLockTable(uses, terms, timers, members.published());
     private AuthenticationResult caller = AuthenticationResult.NONE;
 
-    static final class Terms implements LeadershipView {
-        private final List<Runnable> listeners = new ArrayList<>();
-        private View view = View.NONE;
-
-        @Override
-        public View view() {
-            return view;
-        }
-
-        @Override
-        public void onChange(Runnable listener) {
-            listeners.add(listener);
-        }
-
-        void become(long term, boolean self) {
-            view = new View(term, Optional.of(new ReplicaId(self ? 1 : 2)), self);
-            listeners.forEach(Runnable::run);
-        }
-    }
-
     @BeforeEach
     void leadForLong() {
-        terms.become(1, true);
+        terms.leads(1, 1);
         timers.advance(RemotingGroupCoordinator.GRACE_PERIOD.plus(MOMENT));
     }
 
@@ -154,7 +131,7 @@ final class RemotingGroupCoordinatorTest {
     /** Else its consumers would share the queues among the few that asked first, and again a moment later. */
     @Test
     void aNewLeaderCountsThoseOfTheLastOneUntilTheyHadTimeToAsk() throws Exception {
-        terms.become(2, true);
+        terms.leads(2, 1);
 
         LeaderFixture.Answer first = watch("a", "a", "b");
         assertThat(first.completed).isFalse();

@@ -7,9 +7,9 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.api.CallContext;
-import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.core.ToyLeadership;
 import io.argosy.broker.protocol.rocketmq.AssignmentHandler;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.state.command.ConfigureTopic;
@@ -20,10 +20,8 @@ import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v1.ShareQueuesRequest;
 import io.argosy.proto.v1.ShareQueuesResponse;
 import io.argosy.proto.v2.Code;
-import io.argosy.raft.ReplicaId;
 import io.argosy.wire.access.AuthenticationResult;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -40,7 +38,7 @@ final class QueueAssignmentCoordinatorTest {
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final ManualTimers timers = new ManualTimers();
-    private final Terms terms = new Terms();
+    private final ToyLeadership terms = new ToyLeadership();
     private final Set<String> groups = new HashSet<>();
     private boolean logHasAllSharers = true;
     private AuthenticationResult caller = AuthenticationResult.NONE;
@@ -56,29 +54,9 @@ final class QueueAssignmentCoordinatorTest {
             timers,
             READERS_OF_ALL_MAX);
 
-    private static final class Terms implements LeadershipView {
-        private final List<Runnable> listeners = new ArrayList<>();
-        private View view = View.NONE;
-
-        @Override
-        public View view() {
-            return view;
-        }
-
-        @Override
-        public void onChange(Runnable listener) {
-            listeners.add(listener);
-        }
-
-        void become(long term, boolean self) {
-            view = new View(term, Optional.of(new ReplicaId(self ? 1 : 2)), self);
-            listeners.forEach(Runnable::run);
-        }
-    }
-
     @BeforeEach
     void lead() {
-        terms.become(1, true);
+        terms.leads(1, 1);
         timers.advance(MOMENT);
         leader.commit(new CreateTopic(1, "orders", 4, Duration.ofDays(3)));
     }
@@ -200,12 +178,12 @@ final class QueueAssignmentCoordinatorTest {
     void waitingMembersMoveToTheNextLeaderWhichAssignsNothingBeforeItKnowsAllReaders() {
         ask("a");
         LeaderFixture.Answer waiting = ask("a", 0, 1, 2, 3);
-        terms.become(2, false);
+        terms.follows(2, 2);
         timers.advance(MOMENT);
         assertThat(waiting.notLeader).isTrue();
         assertThat(ask("a").notLeader).isTrue();
 
-        terms.become(3, true);
+        terms.leads(3, 1);
         timers.advance(MOMENT);
         assertThat(ask("a", 0, 1).completed).isFalse();
         LeaderFixture.Answer other = ask("b");
@@ -223,7 +201,7 @@ final class QueueAssignmentCoordinatorTest {
 
     @Test
     void aGroupThatIsNewerThanTheLeaderWaitsForNoEarlierMember() {
-        terms.become(2, true);
+        terms.leads(2, 1);
         timers.advance(MOMENT);
 
         assertThat(queues(ask("a"))).containsExactly(0, 1, 2, 3);
@@ -232,7 +210,7 @@ final class QueueAssignmentCoordinatorTest {
     @Test
     void afterAnOlderLeaderAGroupThatIsNotInTheLogMayHaveMembers() {
         logHasAllSharers = false;
-        terms.become(2, true);
+        terms.leads(2, 1);
         timers.advance(MOMENT);
 
         assertThat(ask("a").completed).isFalse();

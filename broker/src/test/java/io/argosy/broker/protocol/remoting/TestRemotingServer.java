@@ -13,18 +13,17 @@ import io.argosy.server.remoting.RemotingAccessControl;
 import io.argosy.server.remoting.RemotingAuditLog;
 import io.argosy.server.remoting.RemotingDispatcher;
 import io.argosy.server.remoting.RemotingFrame;
+import io.argosy.server.remoting.RemotingSocket;
 import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.route.RouteSource;
 import io.argosy.wire.tls.SelfSignedCertificate;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.nio.ByteBuffer;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
@@ -254,14 +253,7 @@ final class TestRemotingServer implements AutoCloseable {
         }
 
         RemotingFrame next() throws IOException {
-            DataInputStream in = new DataInputStream(socket.getInputStream());
-            byte[] frame = new byte[in.readInt()];
-            in.readFully(frame);
-            ByteBuffer bytes = ByteBuffer.wrap(frame);
-            int second = bytes.getInt();
-            int header = RemotingFrame.headerBytes(second);
-            return RemotingFrame.decode(second, bytes.slice(4, header))
-                    .withBody(ByteString.copyFrom(frame, 4 + header, frame.length - 4 - header));
+            return RemotingSocket.read(socket);
         }
 
         @Override

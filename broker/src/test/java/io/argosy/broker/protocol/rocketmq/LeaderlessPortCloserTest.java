@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.leader.core.ManualTimers;
+import io.argosy.broker.leader.core.ToyLeadership;
 import io.argosy.server.listener.ClientLimits;
 import io.argosy.server.listener.ClientListenerFactory;
 import io.argosy.server.listener.ClientPortTls;

@@ -5,6 +5,7 @@ import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.leader.core.ToyLeadership;
 import io.argosy.broker.leader.quota.QuotaMeter;
 import io.argosy.broker.leader.quota.UserQuotaRegistry;
 import io.argosy.broker.leader.session.ClientRegistry;

@@ -24,7 +24,6 @@ final class Machine implements InstantSource {
     private long fullUntilNanos;
     private long slowUntilNanos;
     private boolean isolated;
-    private boolean wantedDown;
 
     Machine(World world, int number, SplittableRandom random) {
         this.world = world;
@@ -50,7 +49,7 @@ final class Machine implements InstantSource {
     }
 
     void start() {
-        if (life.isEmpty() && !wantedDown) {
+        if (life.isEmpty()) {
             Life begun = new Life(world, this, store, firstIndex, random.split());
             life = Optional.of(begun);
             begun.begin();
@@ -64,12 +63,6 @@ final class Machine implements InstantSource {
         pausedUntilNanos = 0;
         dying.ifPresent(Life::end);
         store = store.crash();
-    }
-
-    /** It does not start again until {@link #heal}. */
-    void keepDown() {
-        wantedDown = true;
-        kill();
     }
 
     void pause(long nanos) {
@@ -121,7 +114,6 @@ final class Machine implements InstantSource {
     }
 
     void heal() {
-        wantedDown = false;
         isolated = false;
         fullUntilNanos = 0;
         slowUntilNanos = 0;

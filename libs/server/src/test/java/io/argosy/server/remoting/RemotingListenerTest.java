@@ -12,14 +12,12 @@ import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.route.RouteSource;
 import io.argosy.wire.tls.SelfSignedCertificate;
 import io.grpc.Server;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
-import java.nio.ByteBuffer;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -98,17 +96,6 @@ class RemotingListenerTest {
         return new RemotingFrame(binary, code, 0, 409, opaque, 0, "", fields, ByteString.EMPTY).encodeHead();
     }
 
-    private static RemotingFrame answer(Socket socket) throws IOException {
-        DataInputStream in = new DataInputStream(socket.getInputStream());
-        byte[] frame = new byte[in.readInt()];
-        in.readFully(frame);
-        ByteBuffer bytes = ByteBuffer.wrap(frame);
-        int second = bytes.getInt();
-        int header = RemotingFrame.headerBytes(second);
-        return RemotingFrame.decode(second, bytes.slice(4, header))
-                .withBody(ByteString.copyFrom(frame, 4 + header, frame.length - 4 - header));
-    }
-
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aRequestThatComesByteAfterByteIsAnswered(boolean binary) throws Exception {
@@ -120,7 +107,7 @@ class RemotingListenerTest {
                 out.flush();
             }
 
-            RemotingFrame answer = answer(socket);
+            RemotingFrame answer = RemotingSocket.read(socket);
 
             assertThat(answer.code()).isZero();
             assertThat(answer.opaque()).isEqualTo(5);
@@ -145,7 +132,7 @@ class RemotingListenerTest {
                 trusting.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), server.getPort())) {
             socket.getOutputStream().write(request(false, 105, 7, Map.of("topic", "no")));
 
-            RemotingFrame answer = answer(socket);
+            RemotingFrame answer = RemotingSocket.read(socket);
 
             assertThat(answer.code()).isEqualTo(RemotingResponseCode.NO_TOPIC);
             assertThat(answer.remark()).contains("no");
@@ -170,8 +157,8 @@ class RemotingListenerTest {
             socket.getOutputStream().write(new byte[ClientListenerFactory.REQUEST_BYTES_MAX]);
             socket.getOutputStream().write(request(true, 9999, 2, Map.of()));
 
-            RemotingFrame refused = answer(socket);
-            RemotingFrame unknown = answer(socket);
+            RemotingFrame refused = RemotingSocket.read(socket);
+            RemotingFrame unknown = RemotingSocket.read(socket);
 
             assertThat(refused.opaque()).isEqualTo(1);
             assertThat(refused.code()).isEqualTo(RemotingResponseCode.ILLEGAL);
@@ -186,7 +173,7 @@ class RemotingListenerTest {
         Map<String, String> question = Map.of("consumerGroup", "g", "topic", "t", "queueId", "0");
         try (Socket socket = connect()) {
             socket.getOutputStream().write(request(true, 14, 2, question));
-            RemotingFrame answer = answer(socket);
+            RemotingFrame answer = RemotingSocket.read(socket);
 
             // The client misses the offset, and asks again later.
             assertThat(answer.code()).isEqualTo(RemotingResponseCode.SUCCESS);
@@ -242,7 +229,7 @@ class RemotingListenerTest {
         try (Socket socket = connect()) {
             socket.getOutputStream().write(request(true, RemotingSocket.PULL, 1, Map.of()));
 
-            RemotingFrame answer = answer(socket);
+            RemotingFrame answer = RemotingSocket.read(socket);
 
             assertThat(answer.code()).isEqualTo(RemotingResponseCode.UNKNOWN_CODE);
             assertThat(answer.remark()).contains("addresses of replicas");

@@ -179,7 +179,7 @@ public final class RemotingSocket implements AutoCloseable {
     /** Sends a request and returns its response. Requests of the server are kept for {@link #serverRequest}. */
     public Received call(int code, Map<String, String> fields, ByteString body) throws IOException {
         send(code, fields, body);
-        RemotingFrame frame = read();
+        RemotingFrame frame = read(socket);
         while (!frame.isResponse() || frame.opaque() != opaque) {
             if (!frame.isResponse()) {
                 serverRequests.add(frame);
@@ -188,7 +188,7 @@ public final class RemotingSocket implements AutoCloseable {
                     write(frame.answer(0, "", Map.of(), ByteString.copyFromUtf8(response)));
                 }
             }
-            frame = read();
+            frame = read(socket);
         }
         return received(frame);
     }
@@ -219,12 +219,12 @@ public final class RemotingSocket implements AutoCloseable {
 
     /** Waits for the next request that the server sends. */
     public Received serverRequest() throws IOException {
-        return received(serverRequests.isEmpty() ? read() : serverRequests.remove());
+        return received(serverRequests.isEmpty() ? read(socket) : serverRequests.remove());
     }
 
     /** Returns the next frame of either direction. */
     public Received next() throws IOException {
-        return received(read());
+        return received(read(socket));
     }
 
     private static Received received(RemotingFrame frame) {
@@ -243,7 +243,8 @@ public final class RemotingSocket implements AutoCloseable {
         }
     }
 
-    private RemotingFrame read() throws IOException {
+    /** Reads one frame from any connection. */
+    public static RemotingFrame read(Socket socket) throws IOException {
         DataInputStream in = new DataInputStream(socket.getInputStream());
         byte[] frame = new byte[in.readInt()];
         in.readFully(frame);

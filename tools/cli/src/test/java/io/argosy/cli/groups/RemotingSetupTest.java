@@ -1,10 +1,10 @@
 package io.argosy.cli.groups;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.google.protobuf.ByteString;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.health.HealthIssueKind;
 import io.argosy.cli.Run;
@@ -16,15 +16,11 @@ import io.argosy.server.remoting.RemotingSocket;
 import io.argosy.server.remoting.RemotingSocket.Received;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -158,12 +154,9 @@ final class RemotingSetupTest {
         return client.call(PULL, fields, "");
     }
 
-    private Received asOperator(int code, String group) throws IOException, GeneralSecurityException {
-        Map<String, String> fields = new TreeMap<>(Map.of("AccessKey", "operator", "consumerGroup", group));
-        Mac mac = Mac.getInstance("HmacSHA1");
-        mac.init(new SecretKeySpec(operatorSecret.getBytes(UTF_8), "HmacSHA1"));
-        byte[] signature = mac.doFinal(String.join("", fields.values()).getBytes(UTF_8));
-        fields.put("Signature", Base64.getEncoder().encodeToString(signature));
+    private Received asOperator(int code, String group) throws IOException {
+        Map<String, String> fields =
+                RemotingSocket.signed("operator", operatorSecret, Map.of("consumerGroup", group), ByteString.EMPTY);
         return connect().call(code, fields, "");
     }
 

@@ -1,13 +1,12 @@
-package io.argosy.broker.protocol.rocketmq;
+package io.argosy.broker.leader.core;
 
-import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.raft.ReplicaId;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** A view of the leader that a test sets. */
-final class ToyLeadership implements LeadershipView {
+public final class ToyLeadership implements LeadershipView {
 
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private volatile View view = View.NONE;
@@ -22,20 +21,20 @@ final class ToyLeadership implements LeadershipView {
         listeners.add(listener);
     }
 
-    void become(View changed) {
+    public void become(View changed) {
         view = changed;
         listeners.forEach(Runnable::run);
     }
 
-    void lost(long term) {
+    public void lost(long term) {
         become(new View(term, Optional.empty(), false));
     }
 
-    void follows(long term, int leader) {
+    public void follows(long term, int leader) {
         become(new View(term, Optional.of(new ReplicaId(leader)), false));
     }
 
-    void leads(long term, int self) {
+    public void leads(long term, int self) {
         become(new View(term, Optional.of(new ReplicaId(self)), true));
     }
 }
