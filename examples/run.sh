@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs an example straight from its source, so that a change shows at once.
+# Runs an example from its source file, so that a change needs no build.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 programs=examples/src/main/java/io/argosy/examples

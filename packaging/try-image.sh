@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Tries the image that scripts/package.sh has made, without a container engine: starts "argosy dev" in the image's folder as a container
-# would, sends a message and receives it. What a library of this machine would hide is missing there. Wants root.
+# Tests the image that scripts/package.sh has built, without a container engine: starts "argosy dev" in the image's directory as a container
+# would, sends a message and receives it. This machine's libraries are not visible there, so a missing one is detected. Needs root.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 image=$PWD/target/packages/image
 base_port=${1:-17081}
 [ -d "$image/opt/java" ] || { echo "there is no image with its own Java in $image: run scripts/package.sh" >&2; exit 2; }
-[ "$(id -u)" = 0 ] || { echo "this changes the root folder of a process: run it as root" >&2; exit 2; }
+[ "$(id -u)" = 0 ] || { echo "this script uses chroot: run it as root" >&2; exit 2; }
 
 work=$(mktemp -d)
 process=''
@@ -18,7 +18,7 @@ trap finish EXIT
 cp -a "$image/." "$work/"
 chmod 777 "$work/tmp" "$work/var/lib/argosy"
 mkdir -p "$work/proc" "$work/dev"
-# inside COMMAND...: with the variables, the user and the folder that the image has, and with /proc and /dev, as in every container.
+# inside COMMAND...: runs argosy with the image's environment, user and working directory, and with /proc and /dev.
 # shellcheck disable=SC2016
 inside=(unshare --mount sh -c 'mount --bind /proc "$0/proc" && mount --bind /dev "$0/dev" && exec env -i LANG=C.UTF-8 PATH=/opt/argosy/bin:/opt/java/bin:/usr/bin:/bin \
     AWS_EC2_METADATA_DISABLED=true AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test \
@@ -33,7 +33,7 @@ until grep -q "Argosy is ready" "$work/log"; do
 done
 "${inside[@]}" produce hello -m "hello, world"
 "${inside[@]}" consume hello --group me --count 1
-# The cluster's port is no S3 server, so the request must fail, but only after the S3 client has been loaded.
+# The cluster's port is not an S3 server, so the request must fail, but only after the S3 client has been loaded.
 "${inside[@]}" backup verify --from s3://bucket --s3-endpoint "http://127.0.0.1:$base_port" >"$work/s3" 2>&1 || true
 grep -q "cannot list s3://bucket" "$work/s3" || { cat "$work/s3" >&2; echo "the S3 client does not load" >&2; exit 1; }
 echo "the image works"

@@ -33,20 +33,20 @@ chaos_tests_are_built() { compgen -G "chaos-tests/target/argosy-chaos-tests-*.ja
 # build_argosy [CHECK]: builds the jars and the class archive.
 build_argosy() {
   build_jars "$@"
-  load_classes_ahead
+  build_class_archive
 }
 
 # build_jars [CHECK]: builds if the build is outdated or the command CHECK fails.
 build_jars() {
   if ! { argosy_is_built && "${1:-true}"; }; then
-    echo "==> building Argosy (the first time Maven downloads its libraries, which takes some minutes)"
+    echo "==> building Argosy (the first build downloads libraries, which takes a few minutes)"
     # The shaded jars for applications are not built, because no script runs them.
     run_maven -pl tools/cli,chaos-tests package
   fi
 }
 
 # A failure to create the class archive is ignored, but Ctrl-C stops the script.
-load_classes_ahead() { scripts/class-archive.sh || [ $? -lt 128 ]; }
+build_class_archive() { scripts/class-archive.sh || [ $? -lt 128 ]; }
 
 # run_maven ARGUMENT...: runs Maven on the selected modules and their dependencies, without compiling tests.
 run_maven() {

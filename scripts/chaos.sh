@@ -52,7 +52,7 @@ Examples:
 EOF
 }
 
-base_port=26000 options=() scenario=S2 of_groups=() planted=''
+base_port=26000 options=() scenario=S2 s15_options=() planted=''
 arguments=("$@")
 while [ $# -gt 0 ]; do
   case $1 in
@@ -67,8 +67,8 @@ while [ $# -gt 0 ]; do
         *) refuse "$1 takes S1 to S17, not '$2'" ;;
       esac
       shift 2 ;;
-    --unread) need_number "$1" 10 2000000 "${2:-}"; of_groups+=("$1" "$2"); shift 2 ;;
-    --max-gap) need_number "$1" 1 1000000 "${2:-}"; of_groups+=("$1" "$2"); shift 2 ;;
+    --unread) need_number "$1" 10 2000000 "${2:-}"; s15_options+=("$1" "$2"); shift 2 ;;
+    --max-gap) need_number "$1" 1 1000000 "${2:-}"; s15_options+=("$1" "$2"); shift 2 ;;
     --minutes) need_number "$1" 0 10000 "${2:-}"; options+=(--seconds $((60 * $2))); shift 2 ;;
     --rate) need_number "$1" 10 20000 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
     --seed) need_number "$1" 0 999999999 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
@@ -81,7 +81,7 @@ while [ $# -gt 0 ]; do
       exec "$scripts/lossy.sh" "$scripts/chaos.sh" "${arguments[@]}" ;;
     --table)
       shift
-      [ $# -gt 0 ] || refuse "--table needs folders of runs"
+      [ $# -gt 0 ] || refuse "--table needs the directories of runs"
       files=()
       for each in "$@"; do files+=("$(absolute "$each")/result.json"); done
       find_chaos_classes
@@ -93,11 +93,11 @@ while [ $# -gt 0 ]; do
 done
 
 if [ "$scenario" = S15 ] && [ -z "$planted" ]; then
-  options+=(${of_groups[@]+"${of_groups[@]}"})
+  options+=(${s15_options[@]+"${s15_options[@]}"})
   run_on_own_cluster "$dir" "$base_port" groups.GroupsRun ${options[@]+"${options[@]}"}
   exit
 fi
-[ ${#of_groups[@]} = 0 ] || refuse "${of_groups[0]} is for --scenario S15"
+[ ${#s15_options[@]} = 0 ] || refuse "${s15_options[0]} is for --scenario S15"
 if [ "$scenario" = S16 ] && [ -z "$planted" ]; then
   [ -d chaos-tests ] || refuse "S16 needs the RocketMQ gRPC client, which only the source tree has"
   run_on_own_cluster "$dir" "$base_port" restore.RestoreRun ${options[@]+"${options[@]}"}

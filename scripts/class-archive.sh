@@ -10,44 +10,44 @@ here=$(dirname "$(readlink -f "$0")")
 unset ARGOSY_SECRET_FILE ARGOSY_ENDPOINTS
 export ARGOSY_PROFILE=none
 
-product=${here%/*}
-[ -d "$product/lib" ] || product=$product/tools/cli/target/argosy-cli
-archive=$product/classes.jsa failure=$product/class-archive.log maker=$product/classes.made-by
+install_dir=${here%/*}
+[ -d "$install_dir/lib" ] || install_dir=$install_dir/tools/cli/target/argosy-cli
+archive=$install_dir/classes.jsa failure_log=$install_dir/class-archive.log identity_file=$install_dir/classes.made-by
 
 find_java
 # The archive is valid only for the same JVM build and the same library path.
-made_by="$("$java" -version 2>&1)
-$product"
+identity="$("$java" -version 2>&1)
+$install_dir"
 
 # In a source tree, a failed attempt is not repeated until the next build.
-is_tried() {
-  [ "$made_by" = "$(cat "$maker" 2>/dev/null)" ] &&
-    { [ "$archive" -nt "$product/built" ] || { [ -f "$product/built" ] && [ "$failure" -nt "$product/built" ]; }; }
+was_attempted() {
+  [ "$identity" = "$(cat "$identity_file" 2>/dev/null)" ] &&
+    { [ "$archive" -nt "$install_dir/built" ] || { [ -f "$install_dir/built" ] && [ "$failure_log" -nt "$install_dir/built" ]; }; }
 }
-if is_tried; then exit 0; fi
+if was_attempted; then exit 0; fi
 
-work=$(mktemp -d "$product/archive.XXXXXX" 2>/dev/null) || {
-  echo "no class archive, servers start more slowly: this user cannot write to $product" >&2
+work=$(mktemp -d "$install_dir/archive.XXXXXX" 2>/dev/null) || {
+  echo "no class archive, servers start more slowly: this user cannot write to $install_dir" >&2
   exit 1
 }
 process=''
-end_process() {
+kill_process() {
   [ -z "$process" ] || kill -KILL "$process" 2>/dev/null || true
   process=''
 }
-trap 'end_process; rm -rf "$work"' EXIT
+trap 'kill_process; rm -rf "$work"' EXIT
 trap 'exit 130' INT
 trap 'exit 143' TERM
 # If several processes start at once, one creates the archive and the others wait.
 if command -v flock >/dev/null 2>&1; then
-  exec 9>"$product/archive.lock"
+  exec 9>"$install_dir/archive.lock"
   flock 9
-  if is_tried; then exit 0; fi
+  if was_attempted; then exit 0; fi
 fi
-echo "==> loading classes ahead, once for this build and this Java (a minute or two; servers then start in half the time)"
+echo "==> building the class archive, once for this build and this Java (a minute or two; servers then start in half the time)"
 
-# within SECONDS COMMAND...: retries the command until it succeeds. Fails after SECONDS.
-within() {
+# retry_for SECONDS COMMAND...: retries the command until it succeeds. Fails after SECONDS.
+retry_for() {
   local end=$((SECONDS + $1))
   shift
   until "$@"; do
@@ -72,22 +72,22 @@ train() {
 
 # archive_classes BASE_PORT: archives the classes that the process has loaded at exit, after it has sent and received.
 archive_classes() {
-  local like=archive
+  local flags_for=archive
   # Profiles are collected only if the optimizing compiler is enabled.
-  ! keeps_profiles || like=dev
+  ! keeps_profiles || flags_for=dev
   rm -rf "$work/data"
   : >"$work/log"
   # shellcheck disable=SC2046
-  "$java" $(jvm_flags "$like") "$(new_class_archive "$work/classes.jsa")" \
-    -cp "$product/lib/*" io.argosy.cli.ArgosyMain dev --dir "$work/data" --base-port "$1" >"$work/log" 2>&1 &
+  "$java" $(jvm_flags "$flags_for") "$(new_class_archive "$work/classes.jsa")" \
+    -cp "$install_dir/lib/*" io.argosy.cli.ArgosyMain dev --dir "$work/data" --base-port "$1" >"$work/log" 2>&1 &
   process=$!
-  within 90 is_ready_or_has_ended && is_ready || return 1
+  retry_for 90 is_ready_or_has_ended && is_ready || return 1
   local client=(env ARGOSY_ENDPOINTS="127.0.0.1:$1" ARGOSY_SECRET_FILE="$work/data/cluster.secret" "$here/argosy")
   "${client[@]}" produce archive -m "a message" >>"$work/log" 2>&1 || return 1
   "${client[@]}" consume archive --group archive --count 1 --timeout 20s >>"$work/log" 2>&1 || return 1
   ! keeps_profiles || train "${client[@]}" >>"$work/log" 2>&1 || return 1
   kill "$process"
-  within 120 has_ended || return 1
+  retry_for 120 has_ended || return 1
   local code=0
   wait "$process" || code=$?
   process=''
@@ -99,16 +99,16 @@ archive_classes() {
 for _ in 1 2 3; do
   if archive_classes $((11000 + RANDOM % 10 * 100)); then
     mv -f "$work/classes.jsa" "$archive"
-    rm -f "$failure"
-    echo "$made_by" >"$maker"
+    rm -f "$failure_log"
+    echo "$identity" >"$identity_file"
     exit 0
   fi
-  end_process
+  kill_process
   # A port was in use, so try other ports.
   grep -q -- --base-port "$work/log" || break
 done
-echo "no class archive, servers start more slowly; see $failure" >&2
+echo "no class archive, servers start more slowly; see $failure_log" >&2
 rm -f "$archive"
-cp "$work/log" "$failure"
-echo "$made_by" >"$maker"
+cp "$work/log" "$failure_log"
+echo "$identity" >"$identity_file"
 exit 1

@@ -4,14 +4,14 @@
 set -euo pipefail
 
 # These variables select a cluster for clients. Servers must not inherit them: they would read the first as a server setting.
-exported=("ARGOSY_ENDPOINTS=${ARGOSY_ENDPOINTS:-}" "ARGOSY_SECRET_FILE=${ARGOSY_SECRET_FILE:-}")
+caller_environment=("ARGOSY_ENDPOINTS=${ARGOSY_ENDPOINTS:-}" "ARGOSY_SECRET_FILE=${ARGOSY_SECRET_FILE:-}")
 unset ARGOSY_SECRET_FILE ARGOSY_ENDPOINTS
 
 # The script's name as it was invoked, for commands suggested in messages.
 self=$0
 usage() {
   cat <<EOF
-Usage: $self COMMAND [--nodes N] [--dir DIR] [--base-port PORT] [--group NAME --beside DIR]
+Usage: $self COMMAND [--nodes N] [--dir DIR] [--base-port PORT] [--group NAME --join DIR]
 
 Commands
   start           build if needed and start all servers; creates the broker group if all replicas are empty
@@ -22,7 +22,7 @@ Commands
   kill N          SIGKILL replica N, or "all" replicas, or "namesrv"
   pause N         SIGSTOP replica N
   resume N        SIGCONT replica N
-  restart N       stop replica N, if it runs, and start it; also "all" and "namesrv"
+  restart N       stop replica N, if it is running, and start it; also "all" and "namesrv"
   logs N          show the log of replica N, or of "namesrv"
   add N           start a new replica N, add it to the broker group and promote it to voter once it has caught up; the
                   number of a removed replica cannot be reused
@@ -40,7 +40,7 @@ Options
   --base-port PORT  name server at PORT, replica N at PORT+10*N
                     (default: name server 8081, replicas 10911, 10921, 10931)
   --group NAME      name of the broker group (default g1; fixed by the first start)
-  --beside DIR      start another broker group that uses the name server and secret of the cluster in DIR. Its data is in
+  --join DIR      start another broker group that uses the name server and secret of the cluster in DIR. Its data is in
                     DIR-NAME; pass that as --dir to other commands. Its ports start 100 above the previous group's
 
 Each replica uses four ports: clients at P, peers at P+1, admin at P+2, metrics and health at P+3.
@@ -52,31 +52,31 @@ EOF
 }
 
 scripts=$(cd "$(dirname "$0")" && pwd)
-here=${scripts%/*}
+root=${scripts%/*}
 # The installation: an unpacked archive, or the build output of a source tree.
-product=$here
-[ -d "$product/lib" ] || product=$here/tools/cli/target/argosy-cli
+install_dir=$root
+[ -d "$install_dir/lib" ] || install_dir=$root/tools/cli/target/argosy-cli
 . "$scripts/jvm.sh"
 command=${1:-}
 [ -n "$command" ] || { usage; exit 2; }
 shift
 # need OPTION WHAT [VALUE]
 need() { [[ -n ${3:-} && $3 != --* ]] || { echo "$1 needs $2; see $self --help" >&2; exit 2; }; }
-nodes='' dir='' group='' beside='' base_port='' target='' second='' wait=10m
+nodes='' dir='' group='' join_dir='' base_port='' target='' replacement='' wait=10m
 while [ $# -gt 0 ]; do
   case $1 in
     --nodes) need "$1" "a number" "${2:-}"; nodes=$2; shift 2 ;;
-    --dir) need "$1" "a folder" "${2:-}"; dir=$2; shift 2 ;;
+    --dir) need "$1" "a directory" "${2:-}"; dir=$2; shift 2 ;;
     --group) need "$1" "a name" "${2:-}"; group=$2; shift 2 ;;
-    --beside) need "$1" "a folder" "${2:-}"; beside=$2; shift 2 ;;
+    --join | --beside) need "$1" "a directory" "${2:-}"; join_dir=$2; shift 2 ;;
     --wait) need "$1" "a duration" "${2:-}"; wait=$2; shift 2 ;;
     --base-port) need "$1" "a port" "${2:-}"; base_port=$2; shift 2 ;;
     -h | --help) usage; exit 0 ;;
     -*) echo "unknown option $1; see $self --help" >&2; exit 2 ;;
     *)
       if [ -z "$target" ]; then target=$1
-      elif [ "$command" = replace ] && [ -z "$second" ]; then second=$1
-      else echo "one replica at a time" >&2; exit 2; fi
+      elif [ "$command" = replace ] && [ -z "$replacement" ]; then replacement=$1
+      else echo "$command takes only one replica" >&2; exit 2; fi
       shift ;;
   esac
 done
@@ -92,15 +92,15 @@ case $command in
 esac
 [[ $group =~ ^[A-Za-z0-9_-]*$ ]] || { echo "--group takes letters, digits, - and _, not $group" >&2; exit 2; }
 require_linux "$scripts"
-# shape_of DIR KEY: prints a setting that the first start of the cluster in DIR recorded.
-shape_of() { (cluster_group=g1 cluster_beside='' && . "$1/cluster.env" && echo "${!2}"); }
-if [ -n "$beside" ]; then
-  [ -f "$beside/cluster.env" ] || { echo "no cluster in $beside; first: $self start --dir $beside" >&2; exit 1; }
-  first=$(shape_of "$beside" cluster_beside)
-  beside=$(cd "${first:-$beside}" && pwd)
-  [ -n "$group" ] && [ "$group" != "$(shape_of "$beside" cluster_group)" ] || {
-    echo "--beside needs a --group that is not there yet, such as --group g2" >&2; exit 2; }
-  dir=${dir:-$beside-$group}
+# topology_setting DIR KEY: prints a setting that the first start of the cluster in DIR recorded.
+topology_setting() { (cluster_group=g1 cluster_beside='' && . "$1/cluster.env" && echo "${!2}"); }
+if [ -n "$join_dir" ]; then
+  [ -f "$join_dir/cluster.env" ] || { echo "no cluster in $join_dir; first: $self start --dir $join_dir" >&2; exit 1; }
+  first=$(topology_setting "$join_dir" cluster_beside)
+  join_dir=$(cd "${first:-$join_dir}" && pwd)
+  [ -n "$group" ] && [ "$group" != "$(topology_setting "$join_dir" cluster_group)" ] || {
+    echo "--join needs a --group that does not exist yet, such as --group g2" >&2; exit 2; }
+  dir=${dir:-$join_dir-$group}
 fi
 dir=${dir:-data}
 if [ "$command" = start ]; then
@@ -117,31 +117,31 @@ if [ -f "$dir/cluster.env" ]; then
   # shellcheck disable=SC1091
   . "$dir/cluster.env"
   [ -z "$nodes" ] || [ "$nodes" = "$cluster_nodes" ] || {
-    echo "$dir holds a cluster of $cluster_nodes replicas; wipe it first or use another --dir" >&2; exit 2; }
+    echo "$dir contains a cluster of $cluster_nodes replicas; wipe it first or use another --dir" >&2; exit 2; }
   [ -z "$base_port" ] || [ "$base_port" = "$cluster_base_port" ] || {
-    echo "$dir holds a cluster at --base-port ${cluster_base_port:-(default)}; wipe it first or use another --dir" >&2
+    echo "$dir contains a cluster at --base-port ${cluster_base_port:-(default)}; wipe it first or use another --dir" >&2
     exit 2; }
-  [ "${group:-$cluster_group}" = "$cluster_group" ] && [ "${beside:-$cluster_beside}" = "$cluster_beside" ] || {
-    echo "$dir holds group $cluster_group${cluster_beside:+ beside $cluster_beside}; wipe it first or use another --dir" >&2
+  [ "${group:-$cluster_group}" = "$cluster_group" ] && [ "${join_dir:-$cluster_beside}" = "$cluster_beside" ] || {
+    echo "$dir contains broker group $cluster_group${cluster_beside:+ of the cluster in $cluster_beside}; wipe it first or use another --dir" >&2
     exit 2; }
 else
   cluster_nodes=${nodes:-3}
   cluster_base_port=$base_port
   cluster_group=${group:-g1}
-  cluster_beside=$beside
-  if [ -n "$beside" ] && [ -z "$base_port" ]; then
+  cluster_beside=$join_dir
+  if [ -n "$join_dir" ] && [ -z "$base_port" ]; then
     # A stopped broker group keeps its line, and therefore its ports.
-    grep -qsx -- "$group" "$beside/groups" || echo "$group" >>"$beside/groups"
-    first=$(shape_of "$beside" cluster_base_port)
-    cluster_base_port=$((${first:-10901} + 100 * $(grep -nx -- "$group" "$beside/groups" | cut -d: -f1)))
+    grep -qsx -- "$group" "$join_dir/groups" || echo "$group" >>"$join_dir/groups"
+    first=$(topology_setting "$join_dir" cluster_base_port)
+    cluster_base_port=$((${first:-10901} + 100 * $(grep -nx -- "$group" "$join_dir/groups" | cut -d: -f1)))
   fi
 fi
 # The directory that holds the name server and the cluster secret.
-home=${cluster_beside:-$dir}
+namesrv_dir=${cluster_beside:-$dir}
 own_namesrv=namesrv namesrv_base_port=$cluster_base_port
 if [ -n "$cluster_beside" ]; then
   own_namesrv=''
-  [ ! -f "$home/cluster.env" ] || namesrv_base_port=$(shape_of "$home" cluster_base_port)
+  [ ! -f "$namesrv_dir/cluster.env" ] || namesrv_base_port=$(topology_setting "$namesrv_dir" cluster_base_port)
 fi
 case $cluster_nodes in [1-9]) ;; *) echo "--nodes takes 1 to 9, not $cluster_nodes" >&2; exit 2 ;; esac
 case $cluster_base_port in
@@ -159,7 +159,7 @@ all_replicas() { seq 1 "$cluster_nodes"; printf '%s\n' $cluster_added; }
 replicas() { local n; for n in $(all_replicas); do is_removed "$n" || echo "$n"; done; }
 is_replica() { case " $(replicas | tr '\n' ' ') " in *" ${1:-none} "*) return 0 ;; *) return 1 ;; esac; }
 is_number() { case $1 in '' | 0* | *[!0-9]* | ?????*) return 1 ;; esac; }
-save_shape() {
+save_topology() {
   {
     printf 'cluster_nodes=%s\ncluster_base_port=%s\n' "$cluster_nodes" "$cluster_base_port"
     printf 'cluster_added="%s"\ncluster_removed="%s"\n' "$cluster_added" "$cluster_removed"
@@ -167,21 +167,21 @@ save_shape() {
   } >"$dir/cluster.env.new"
   mv "$dir/cluster.env.new" "$dir/cluster.env"
 }
-folder_of() { if [ "$1" = namesrv ]; then echo "$home"; else echo "$dir"; fi; }
-pid_file() { echo "$(folder_of "$1")/$1.pid"; }
+directory_of() { if [ "$1" = namesrv ]; then echo "$namesrv_dir"; else echo "$dir"; fi; }
+pid_file() { echo "$(directory_of "$1")/$1.pid"; }
 
 # Prints the process ID of a running server, or nothing. A stale PID file is ignored: the process must be an Argosy server.
-running() {
+pid_of() {
   local file pid
   file=$(pid_file "$1")
   [ -f "$file" ] || return 0
   pid=$(cat "$file")
-  if [ -n "$pid" ] && { tr '\0' ' ' <"/proc/$pid/cmdline"; } 2>/dev/null | grep -qF -- "$(folder_of "$1")/$1.yaml"; then echo "$pid"; fi
+  if [ -n "$pid" ] && { tr '\0' ' ' <"/proc/$pid/cmdline"; } 2>/dev/null | grep -qF -- "$(directory_of "$1")/$1.yaml"; then echo "$pid"; fi
 }
 
 # A killed process counts as gone once its sockets are closed. Its command line disappears earlier: the main thread becomes
 # a zombie immediately, but the sockets stay open until the last thread has ended.
-wait_until_gone() {
+wait_for_exit() {
   local stat
   while read -r -a stat < <(sed 's/.*) //' "/proc/$1/stat" 2>/dev/null); do
     if [ "${stat[0]}" = Z ] && [ "${stat[17]}" -le 1 ]; then return 0; fi
@@ -194,7 +194,7 @@ server_of() { if [ "$1" = namesrv ]; then echo namesrv; else echo "broker-$1"; f
 check_target() {
   case $target in
     namesrv)
-      [ -n "$own_namesrv" ] || { echo "the name server belongs to $home: $self $command namesrv --dir $home" >&2; exit 2; }
+      [ -n "$own_namesrv" ] || { echo "the name server belongs to $namesrv_dir: $self $command namesrv --dir $namesrv_dir" >&2; exit 2; }
       return 0 ;;
     all) case $command in kill | restart | stop) return 0 ;; esac ;;
     *) if is_number "$target" && is_replica "$target"; then return 0; fi ;;
@@ -203,40 +203,40 @@ check_target() {
   exit 2
 }
 
-# check_new N: checks that replica number N was never used and has its own ports.
-check_new() {
+# check_new_replica N: checks that replica number N was never used and has its own ports.
+check_new_replica() {
   local highest
   highest=$(all_replicas | sort -n | tail -n 1)
   is_number "$1" && [ "$1" -le 1023 ] || {
     echo "$command takes the number of a new replica, such as $((highest + 1))${1:+, not \"$1\"}; see --help" >&2; exit 2; }
   if is_removed "$1"; then
-    echo "replica $1 was removed, and its number is never used again: take another one, such as $((highest + 1))" >&2; exit 2
+    echo "replica $1 was removed, and its ID cannot be reused: choose another one, such as $((highest + 1))" >&2; exit 2
   fi
   if [ "$1" -le "$cluster_nodes" ]; then
-    echo "replica $1 belongs to the group already: take another number, such as $((highest + 1))" >&2; exit 2
+    echo "replica $1 is already a member of the broker group: choose another number, such as $((highest + 1))" >&2; exit 2
   fi
   if [ $(($(replica_port "$1") + 3)) -gt 65535 ]; then
-    echo "replica $1 would have port $(($(replica_port "$1") + 3)), and ports end at 65535: take a lower number" >&2; exit 2
+    echo "replica $1 would have port $(($(replica_port "$1") + 3)), but the highest port is 65535: choose a lower number" >&2; exit 2
   fi
 }
 
 targets() { if [ "$target" = all ]; then replicas; else echo "$target"; fi; }
 
 build_if_needed() {
-  [ "$product" != "$here" ] || return 0
-  cd "$here"
+  [ "$install_dir" != "$root" ] || return 0
+  cd "$root"
   . scripts/toolchain.sh
   . scripts/build.sh
-  if argosy_is_built; then load_classes_ahead; else ensure_toolchain; build_argosy; fi
+  if argosy_is_built; then build_class_archive; else ensure_toolchain; build_argosy; fi
 }
 
-port_is_taken() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
+port_is_in_use() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 
 require_free_ports() {
   local port taken=''
-  for port in "$@"; do if port_is_taken "$port"; then taken="$taken $port"; fi; done
+  for port in "$@"; do if port_is_in_use "$port"; then taken="$taken $port"; fi; done
   [ -z "$taken" ] || {
-    echo "These ports are taken by another program:$taken" >&2
+    echo "These ports are in use by another program:$taken" >&2
     local other=''
     # The ports of an existing cluster cannot change. Use another directory for other ports.
     if [ -f "$dir/cluster.env" ]; then other=" --dir $dir-2"; else rmdir "$dir" 2>/dev/null || true; fi
@@ -252,8 +252,8 @@ warn_of_ephemeral_ports() {
   read -r first last <"$range"
   for port in "$@"; do
     if [ "$port" -ge "$first" ] && [ "$port" -le "$last" ]; then
-      echo "warning: port $port is one of those that this machine draws for outgoing connections ($first to $last):" >&2
-      echo "a server may find it taken when it restarts. Better choose a --base-port below $((first - 100))." >&2
+      echo "warning: port $port is in the ephemeral port range ($first to $last):" >&2
+      echo "an outgoing connection may be using it when a server restarts. Choose a --base-port below $((first - 100))." >&2
       return 0
     fi
   done
@@ -262,8 +262,8 @@ warn_of_ephemeral_ports() {
 # The chaos tests put a proxy on every link and list the proxy ports. proxy KEY looks one up, such as "client 1" or "peer 1 2".
 proxy() { [ ! -f "$dir/proxies" ] || sed -n "s/^$1 //p" "$dir/proxies"; }
 
-# peer_of N: the address at which running replicas reach new replica N. Includes its other ports if the address is a proxy.
-peer_of() {
+# address_options N: the address at which running replicas reach new replica N. Includes its other ports if the address is a proxy.
+address_options() {
   local p via
   p=$(replica_port "$1")
   via=$(proxy "peer 0 $1")
@@ -273,15 +273,15 @@ peer_of() {
 write_configuration() {
   local n p via
   if [ ! -f "$dir/cluster.env" ]; then
-    save_shape
+    save_topology
   fi
   if [ -n "$cluster_beside" ]; then
-    ln -sfn "$home/cluster.secret" "$dir/cluster.secret"
+    ln -sfn "$namesrv_dir/cluster.secret" "$dir/cluster.secret"
   elif [ ! -f "$dir/cluster.secret" ]; then
     (umask 077 && head -c 32 /dev/urandom | od -An -tx1 | tr -d ' \n' >"$dir/cluster.secret")
   fi
   p=$(namesrv_port)
-  [ -e "$home/namesrv.yaml" ] || cat >"$dir/namesrv.yaml" <<EOF
+  [ -e "$namesrv_dir/namesrv.yaml" ] || cat >"$dir/namesrv.yaml" <<EOF
 client:
   port: $p
 registration:
@@ -326,32 +326,32 @@ EOF
   done
 }
 
-# classes_of NAME: the server's class path. The chaos tests add classes, and run brokers of an older release.
-classes_of() {
+# class_path_of NAME: the server's class path. The chaos tests add classes, and run brokers of an older release.
+class_path_of() {
   case $1 in broker-*) printf '%s' "${CHAOS_RELEASE:+$CHAOS_RELEASE:}" ;; esac
-  echo "$product/lib/*${CHAOS_CLASSES:+:$CHAOS_CLASSES}"
+  echo "$install_dir/lib/*${CHAOS_CLASSES:+:$CHAOS_CLASSES}"
 }
 
 # launch_server NAME: starts the server in the background and returns immediately.
 launch_server() {
   local name=$1 kind=${1%%-*} archive
   find_java
-  archive=$(class_archive "$product")
+  archive=$(class_archive "$install_dir")
   close_files
   mkdir -p "$dir/logs"
   # This marker lets a test run wipe the cluster. A user who starts the cluster takes it over, so the marker is removed.
   [ -n "${ARGOSY_OWN_CLUSTER:-}" ] || rm -f "$dir/own-cluster"
   # shellcheck disable=SC2046,SC2086
   setsid "$java" $(jvm_flags "$kind") ${archive:+"$archive"} \
-    ${ARGOSY_JAVA_OPTS:-} -cp "$(classes_of "$name")" "$(main_of "$name")" \
+    ${ARGOSY_JAVA_OPTS:-} -cp "$(class_path_of "$name")" "$(main_class_of "$name")" \
     --config "$dir/$name.yaml" >>"$dir/logs/$name.log" 2>&1 </dev/null &
   local pid=$!
   echo "$pid" >"$(pid_file "$name")"
   # Until the child process has executed the server, it cannot be distinguished from this script.
-  while [ -z "$(running "$name")" ] && kill -0 "$pid" 2>/dev/null; do sleep 0.01; done
+  while [ -z "$(pid_of "$name")" ] && kill -0 "$pid" 2>/dev/null; do sleep 0.01; done
 }
 
-main_of() {
+main_class_of() {
   case $1 in
     namesrv) echo io.argosy.namesrv.NamesrvMain ;;
     # The chaos tests run brokers on a disk with fault injection.
@@ -363,12 +363,12 @@ main_of() {
 check_configuration() {
   find_java
   local archive
-  archive=$(class_archive "$product")
+  archive=$(class_archive "$install_dir")
   # shellcheck disable=SC2046
   "$java" $(jvm_flags check) ${archive:+"$archive"} \
-    -cp "$(classes_of "$1")" "$(main_of "$1")" \
+    -cp "$(class_path_of "$1")" "$(main_class_of "$1")" \
     --config "$dir/$1.yaml" --check >/dev/null || {
-      echo "$1 goes on running as it was: its configuration, $dir/$1.yaml, is not valid" >&2
+      echo "$1 was not restarted: its configuration, $dir/$1.yaml, is not valid" >&2
       exit 1
     }
 }
@@ -389,26 +389,26 @@ http_get() {
 } 2>/dev/null
 http_status() { http_get "$1" "$2" | sed -n '1s/^[^ ]* \([0-9]*\).*/\1/p'; }
 
-# unborn NAME: succeeds if the replica's store does not belong to a broker group yet.
-unborn() { http_get "$(ops_port_of "$1")" /readyz | grep -q 'belongs to no group'; }
+# is_uninitialized NAME: succeeds if the replica's store does not belong to a broker group yet.
+is_uninitialized() { http_get "$(ops_port_of "$1")" /readyz | grep -q 'belongs to no group'; }
 
-# end_if_gone NAME: exits if the broker group was removed with "argosy broker-group remove", because it never serves again.
+# exit_if_group_removed NAME: exits if the broker group was removed with "argosy broker-group remove", because it never serves again.
 # Other broker groups may still need the name server in its directory.
-end_if_gone() {
+exit_if_group_removed() {
   local n
   http_get "$(ops_port_of "$1")" /readyz | grep -q 'was removed from the cluster' || return 0
   trap - EXIT
   for n in $(replicas); do stop_server "broker-$n" >/dev/null; done
-  echo "broker group $cluster_group was removed from the cluster: its replicas are stopped again" >&2
+  echo "broker group $cluster_group was removed from the cluster: its replicas were stopped" >&2
   if [ "$command" = start ] && [ -n "$own_namesrv" ]; then
     echo "name server 127.0.0.1:$(namesrv_port), data in $dir; start the other groups with their --dir"
     exit 0
   fi
-  [ -n "$own_namesrv" ] || echo "Its data is of no more use; to delete it: $self wipe --dir $dir" >&2
+  [ -n "$own_namesrv" ] || echo "Its data is no longer needed; to delete it: $self wipe --dir $dir" >&2
   exit 1
 }
 
-died() {
+fail_with_log() {
   echo "$1 did not start. The end of its log, $dir/logs/$1.log:" >&2
   tail -n 20 "$dir/logs/$1.log" >&2
   exit 1
@@ -419,10 +419,10 @@ wait_for() {
   local name=$1 path=$2 left=$(($3 * 20)) port
   port=$(ops_port_of "$name")
   while [ "$(http_status "$port" "$path")" != 200 ]; do
-    [ -n "$(running "$name")" ] || died "$name"
+    [ -n "$(pid_of "$name")" ] || fail_with_log "$name"
     left=$((left - 1))
     [ $left -gt 0 ] || {
-      echo "$name does not answer $path on port $port after $3 s; see $dir/logs/$name.log" >&2
+      echo "$name does not respond to $path on port $port after $3 s; see $dir/logs/$name.log" >&2
       http_get "$port" "$path" | sed '1,/^\r$/d' >&2
       exit 1
     }
@@ -433,9 +433,9 @@ wait_for() {
 # wait_for_port NAME PORT SECONDS: waits until the port accepts connections.
 wait_for_port() {
   local left=$(($3 * 20))
-  while ! port_is_taken "$2"; do
-    [ -n "$(running "$1")" ] || died "$1"
-    [ $((left % 20)) != 1 ] || end_if_gone "$1"
+  while ! port_is_in_use "$2"; do
+    [ -n "$(pid_of "$1")" ] || fail_with_log "$1"
+    [ $((left % 20)) != 1 ] || exit_if_group_removed "$1"
     left=$((left - 1))
     [ $left -gt 0 ] || { echo "$1 does not listen on port $2 after $3 s; see $dir/logs/$1.log" >&2; exit 1; }
     sleep 0.05
@@ -443,27 +443,27 @@ wait_for_port() {
 }
 
 # Detects an interrupted first start that left no marker: all replicas are running and all are empty.
-all_unborn() {
+all_uninitialized() {
   local n
   [ -z "$cluster_added$cluster_removed" ] || return 1
   for n in $(replicas); do
     wait_for_port "broker-$n" $(($(replica_port "$n") + 2)) 60
-    unborn "broker-$n" || return 1
+    is_uninitialized "broker-$n" || return 1
   done
 }
 
 stop_server() {
   local pid left=300
-  pid=$(running "$1")
-  [ -n "$pid" ] || { rm -f "$(pid_file "$1")"; echo "$1 does not run"; return 0; }
+  pid=$(pid_of "$1")
+  [ -n "$pid" ] || { rm -f "$(pid_file "$1")"; echo "$1 is not running"; return 0; }
   kill -TERM "$pid" 2>/dev/null || true
   kill -CONT "$pid" 2>/dev/null || true
-  while kill -0 "$pid" 2>/dev/null && [ -n "$(running "$1")" ]; do
+  while kill -0 "$pid" 2>/dev/null && [ -n "$(pid_of "$1")" ]; do
     left=$((left - 1))
     [ $left -gt 0 ] || { echo "$1 (process $pid) did not stop within 15 s: killed" >&2; kill -KILL "$pid"; break; }
     sleep 0.05
   done
-  wait_until_gone "$pid"
+  wait_for_exit "$pid"
   rm -f "$(pid_file "$1")"
   echo "$1 stopped"
 }
@@ -472,17 +472,17 @@ stop_server() {
 kill_servers() {
   local name pid pids='' found=''
   for name in "$@"; do
-    pid=$(running "$name")
-    if [ -n "$pid" ]; then pids="$pids $pid" found="$found $name:$pid"; else echo "$name does not run" >&2; fi
+    pid=$(pid_of "$name")
+    if [ -n "$pid" ]; then pids="$pids $pid" found="$found $name:$pid"; else echo "$name is not running" >&2; fi
   done
   [ -n "$pids" ] || return 1
   # shellcheck disable=SC2086
   kill -KILL $pids
   for name in $found; do
-    wait_until_gone "${name#*:}"
+    wait_for_exit "${name#*:}"
     name=${name%:*}
     rm -f "$(pid_file "$name")"
-    echo "$name killed (SIGKILL); bring it back with: $self restart ${name#broker-} --dir $dir"
+    echo "$name killed (SIGKILL); restart it with: $self restart ${name#broker-} --dir $dir"
   done
 }
 
@@ -491,8 +491,8 @@ is_paused() { grep -q '^State:[[:space:]]*T' "/proc/$1/status" 2>/dev/null; }
 # signal_server NAME SIGNAL WORD
 signal_server() {
   local pid
-  pid=$(running "$1")
-  [ -n "$pid" ] || { echo "$1 does not run" >&2; exit 1; }
+  pid=$(pid_of "$1")
+  [ -n "$pid" ] || { echo "$1 is not running" >&2; exit 1; }
   kill "-$2" "$pid"
   echo "$1 $3"
 }
@@ -503,7 +503,7 @@ undo_start() {
   trap - EXIT
   [ "$code" != 0 ] || return 0
   for name in $to_start; do stop_server "$name" >/dev/null; done
-  echo "The start failed; stopped what it had started:$to_start" >&2
+  echo "The start failed; stopped the servers that it had started:$to_start" >&2
   exit "$code"
 }
 
@@ -515,12 +515,12 @@ admin() {
 raft() { admin raft "$@" --broker-group "$cluster_group"; }
 
 # Writes the cluster's CLI profile and prints how to connect. The cluster is usable without a profile too.
-tell_the_way() {
+print_connection_help() {
   local written='' name argosy=${self%cluster.sh}argosy variables
-  variables="export ARGOSY_ENDPOINTS=127.0.0.1:$(namesrv_port) ARGOSY_SECRET_FILE=$(printf %q "$home/cluster.secret")"
+  variables="export ARGOSY_ENDPOINTS=127.0.0.1:$(namesrv_port) ARGOSY_SECRET_FILE=$(printf %q "$namesrv_dir/cluster.secret")"
   [ "${ARGOSY_PROFILE:-}" = none ] ||
-    written=$(env "${exported[@]}" "$scripts/argosy" profile started --dir "$home" \
-      --endpoints "127.0.0.1:$(namesrv_port)" --secret-file "$home/cluster.secret") || written=''
+    written=$(env "${caller_environment[@]}" "$scripts/argosy" profile started --dir "$namesrv_dir" \
+      --endpoints "127.0.0.1:$(namesrv_port)" --secret-file "$namesrv_dir/cluster.secret") || written=''
   name=${written%% *}
   argosy=$argosy${written#"$name"}
   echo "Try:"
@@ -528,39 +528,39 @@ tell_the_way() {
   echo "  $argosy produce hello -m 'hello, world'"
   echo "  $argosy consume hello --group me --count 1"
   echo "  $argosy cluster status"
-  [ -z "$written" ] || printf "Its profile is '%s'. In the place of a profile:\n  %s\n" "$name" "$variables"
+  [ -z "$written" ] || printf "Its profile is '%s'. To connect without a profile:\n  %s\n" "$name" "$variables"
 }
 
 # Prints the replica numbers that the broker group has retired, separated by spaces, or nothing if it does not respond.
 retired_ids() {
   { raft status --timeout 2s -o jsonl 2>/dev/null || true; } |
-    retired_in
+    parse_retired_ids
 }
-retired_in() { sed -n 's/.*"retiredIds":\[\([0-9,]*\)\].*/\1/p' | tr ',' ' '; }
+parse_retired_ids() { sed -n 's/.*"retiredIds":\[\([0-9,]*\)\].*/\1/p' | tr ',' ' '; }
 
-# no_voter NAME: succeeds if the replica's store belongs to the broker group but the replica is not a voter.
-no_voter() { http_get "$(ops_port_of "$1")" /readyz | grep -q 'no voter of its group'; }
+# is_non_voter NAME: succeeds if the replica's store belongs to the broker group but the replica is not a voter.
+is_non_voter() { http_get "$(ops_port_of "$1")" /readyz | grep -q 'no voter of its group'; }
 
 found_removed='' found_learners=''
 
-# ask_who_counts: drops from $pending the replicas that the broker group does not need. A removed replica is stopped again:
+# drop_non_voters: drops from $pending the replicas that the broker group does not need. A removed replica is stopped again:
 # if it was down during its removal, it does not know of it. A learner keeps running, but is not ready until it is promoted.
-ask_who_counts() {
-  local answer retired name still=''
+drop_non_voters() {
+  local response retired name remaining=''
   # The command fails while there is no leader, and its output is then ignored.
-  answer=$(raft status --timeout 2s -o jsonl 2>/dev/null) || return 0
-  retired=$(retired_in <<<"$answer")
+  response=$(raft status --timeout 2s -o jsonl 2>/dev/null) || return 0
+  retired=$(parse_retired_ids <<<"$response")
   for name in $pending; do
     if [[ " $retired " = *" ${name#broker-} "* ]]; then
       stop_server "$name" >/dev/null
       found_removed="$found_removed ${name#broker-}"
-    elif no_voter "$name"; then
+    elif is_non_voter "$name"; then
       found_learners="$found_learners ${name#broker-}"
     else
-      still="$still $name"
+      remaining="$remaining $name"
     fi
   done
-  pending=$still
+  pending=$remaining
 }
 
 # wait_for_route: waits until the name server knows the new broker group. A name server that has just started reserves names
@@ -574,27 +574,27 @@ wait_for_route() {
   done
 }
 
-# fenced NAME: succeeds if the replica was handed over or taken over. It must keep running, so that this can be undone.
-fenced() { http_get "$(ops_port_of "$1")" /readyz | grep '^backup: ' >&2; }
+# is_fenced NAME: succeeds if the replica was handed over or taken over. It must keep running, so that this can be undone.
+is_fenced() { http_get "$(ops_port_of "$1")" /readyz | grep '^backup: ' >&2; }
 
 # wait_for_members NAME...: waits until every replica that the broker group needs is ready.
 wait_for_members() {
-  local pending=$* name still end=$((SECONDS + 60)) ask_at=$((SECONDS + 5))
+  local pending=$* name remaining end=$((SECONDS + 60)) next_check=$((SECONDS + 5))
   while [ -n "$pending" ]; do
-    still=''
+    remaining=''
     for name in $pending; do
-      [ -n "$(running "$name")" ] || died "$name"
-      [ "$(http_status "$(ops_port_of "$name")" /readyz)" = 200 ] || fenced "$name" || still="$still $name"
+      [ -n "$(pid_of "$name")" ] || fail_with_log "$name"
+      [ "$(http_status "$(ops_port_of "$name")" /readyz)" = 200 ] || is_fenced "$name" || remaining="$remaining $name"
     done
-    pending=$still
-    if [ -n "$pending" ] && [ $SECONDS -ge $ask_at ]; then
-      for name in $pending; do end_if_gone "$name"; done
-      ask_who_counts
-      ask_at=$((SECONDS + 5))
+    pending=$remaining
+    if [ -n "$pending" ] && [ $SECONDS -ge $next_check ]; then
+      for name in $pending; do exit_if_group_removed "$name"; done
+      drop_non_voters
+      next_check=$((SECONDS + 5))
     fi
     if [ $SECONDS -ge $end ] && [ -n "$pending" ]; then
       for name in $pending; do
-        echo "$name does not answer /readyz on port $(ops_port_of "$name") after 60 s; see $dir/logs/$name.log" >&2
+        echo "$name does not respond to /readyz on port $(ops_port_of "$name") after 60 s; see $dir/logs/$name.log" >&2
         http_get "$(ops_port_of "$name")" /readyz | sed '1,/^\r$/d' >&2
       done
       exit 1
@@ -603,17 +603,17 @@ wait_for_members() {
   done
 }
 
-# start_new N: starts replica N with no data, unless it is running. The replica waits to be added.
-start_new() {
+# start_new_replica N: starts replica N with no data, unless it is running. The replica waits to be added.
+start_new_replica() {
   local name=broker-$1 p
   if ! is_replica "$1"; then
     p=$(replica_port "$1")
     require_free_ports "$p" $((p + 1)) $((p + 2)) $((p + 3))
     cluster_added="${cluster_added:+$cluster_added }$1"
-    save_shape
+    save_topology
     write_configuration
   fi
-  if [ -z "$(running "$name")" ]; then
+  if [ -z "$(pid_of "$name")" ]; then
     launch_server "$name"
     echo "$name started"
   fi
@@ -621,49 +621,49 @@ start_new() {
   wait_for_port "$name" $(($(replica_port "$1") + 2)) 60
 }
 
-# give_up NEW CODE: cleans up after the broker group rejected the new replica or did not respond. A replica that belongs to no
+# abort_addition NEW CODE: cleans up after the broker group rejected the new replica or did not respond. A replica that belongs to no
 # broker group is stopped and its number is released. A replica that may be a member keeps running.
-give_up() {
+abort_addition() {
   local name=broker-$1
-  if [ "$2" != 1 ] && unborn "$name"; then
+  if [ "$2" != 1 ] && is_uninitialized "$name"; then
     stop_server "$name" >/dev/null
     rm -rf "${dir:?}/$name" "$dir/$name.yaml"
     cluster_added=$(printf '%s\n' $cluster_added | grep -vx "$1" | tr '\n' ' ' | sed 's/ $//') || true
-    save_shape
-    echo "$name is stopped again: the group did not take it" >&2
+    save_topology
+    echo "$name was stopped: the broker group rejected it" >&2
   else
-    echo "$name runs, and may be in the group by now; to go on, repeat the command" >&2
+    echo "$name is running, and may already be a member; to continue, repeat the command" >&2
   fi
   exit "$2"
 }
 
-# removed_from_group N: the local steps for a replica that the broker group has already removed.
-removed_from_group() {
+# finish_removal N: the local steps for a replica that the broker group has already removed.
+finish_removal() {
   cluster_removed="${cluster_removed:+$cluster_removed }$1"
-  save_shape
+  save_topology
   stop_server "broker-$1"
-  echo "The data of replica $1 is of no more use; to delete it: $self wipe $1 --dir $dir"
+  echo "The data of replica $1 is no longer needed; to delete it: $self wipe $1 --dir $dir"
 }
 
 case $command in
   start)
-    [ -n "$own_namesrv$(running namesrv)" ] || {
+    [ -n "$own_namesrv$(pid_of namesrv)" ] || {
       rmdir "$dir" 2>/dev/null || true
-      echo "the name server does not run. First: $self start --dir $home" >&2; exit 1; }
+      echo "the name server is not running. First: $self start --dir $namesrv_dir" >&2; exit 1; }
     build_if_needed
     to_start=''
     ports=''
     for name in namesrv $(replicas | sed 's/^/broker-/'); do
-      [ -n "$(running "$name")" ] && continue
+      [ -n "$(pid_of "$name")" ] && continue
       to_start="$to_start $name"
       case $name in
         namesrv) p=$(namesrv_port); ports="$ports $p $((p + 1)) $((p + 2))" ;;
         *) p=$(replica_port "${name#broker-}"); ports="$ports $p $((p + 1)) $((p + 2)) $((p + 3))" ;;
       esac
     done
-    if [ -z "$to_start" ] && [ ! -e "$dir/bootstrap-unfinished" ] && ! all_unborn; then
+    if [ -z "$to_start" ] && [ ! -e "$dir/bootstrap-unfinished" ] && ! all_uninitialized; then
       echo "already running; see $self status"
-      [ -n "${ARGOSY_CALLER:-}" ] || tell_the_way
+      [ -n "${ARGOSY_CALLER:-}" ] || print_connection_help
       exit 0
     fi
     # shellcheck disable=SC2086
@@ -674,9 +674,9 @@ case $command in
     # A replica that was added later shows that the broker group already exists.
     [ -z "$cluster_added" ] || all_empty=no
     for n in $(all_replicas); do if [ -e "$dir/broker-$n" ]; then all_empty=no; fi; done
-    strangers=''
+    non_members=''
     if [ "$all_empty" = no ] && [ ! -e "$dir/bootstrap-unfinished" ]; then
-      for n in $(replicas); do if [ ! -e "$dir/broker-$n" ]; then strangers="$strangers broker-$n"; fi; done
+      for n in $(replicas); do if [ ! -e "$dir/broker-$n" ]; then non_members="$non_members broker-$n"; fi; done
     fi
     write_configuration
     # Recorded before the first process starts, so that the next start completes an interrupted one.
@@ -686,7 +686,7 @@ case $command in
     trap 'exit 143' TERM
     for name in $to_start; do launch_server "$name"; done
     for name in $to_start; do wait_for "$name" /livez 60; done
-    if all_unborn; then : >"$dir/bootstrap-unfinished"; fi
+    if all_uninitialized; then : >"$dir/bootstrap-unfinished"; fi
     if [ -e "$dir/bootstrap-unfinished" ]; then
       for n in $(replicas); do wait_for_port "broker-$n" $(($(replica_port "$n") + 2)) 60; done
       admin raft bootstrap --admin "127.0.0.1:$(($(replica_port 1) + 2))"
@@ -695,8 +695,8 @@ case $command in
     fi
     members=''
     for name in $to_start; do
-      case " $strangers " in
-        *" $name "*) echo "$name has no data and waits as a stranger; see replace in $self --help" ;;
+      case " $non_members " in
+        *" $name "*) echo "$name has no data and is not a member; see replace in $self --help" ;;
         *) members="$members $name" ;;
       esac
     done
@@ -708,14 +708,14 @@ case $command in
       case " $found_removed " in *" $n "*) ;; *) addresses="$addresses 127.0.0.1:$(replica_port "$n")" ;; esac
     done
     echo "name server 127.0.0.1:$(namesrv_port), replicas$addresses, data in $dir"
-    [ -n "${ARGOSY_CALLER:-}" ] || tell_the_way
+    [ -n "${ARGOSY_CALLER:-}" ] || print_connection_help
     for n in $found_learners; do
-      echo "broker-$n is no voter: it is being brought up, or waits for ${self%cluster.sh}argosy raft promote --replica $n"
+      echo "broker-$n is a learner and is catching up, or is waiting for ${self%cluster.sh}argosy raft promote --replica $n"
     done
     for n in $found_removed; do
-      echo "broker-$n was removed from the group with argosy raft remove: it is stopped again. Finish its removal with" >&2
+      echo "broker-$n was removed from the group with argosy raft remove, so it was stopped. Finish its removal with" >&2
       echo "    $self remove $n --dir $dir" >&2
-      echo "Its number is used up: whatever takes its place needs a new one ($self add N)." >&2
+      echo "Its ID cannot be reused: a replacement needs a new one ($self add N)." >&2
     done
     [ -z "$found_removed" ] || exit 5
     ;;
@@ -728,11 +728,11 @@ case $command in
     [ -z "$own_namesrv" ] || stop_server namesrv
     ;;
   status)
-    pid=$(running namesrv)
+    pid=$(pid_of namesrv)
     reachable=no retired=''
     if [ -n "$pid" ] && ! is_paused "$pid"; then reachable=yes; retired=$(retired_ids); fi
     for name in namesrv $(replicas | sed 's/^/broker-/'); do
-      pid=$(running "$name")
+      pid=$(pid_of "$name")
       case " $retired " in
         *" ${name#broker-} "*)
           # The replica was removed with "argosy raft remove", without this script.
@@ -745,26 +745,26 @@ case $command in
     if [ "$reachable" = yes ]; then admin cluster status --timeout 2s; fi
     ;;
   profile)
-    [ -n "$(running namesrv)" ] || { echo "the name server does not run. First: $self start --dir $home" >&2; exit 1; }
-    tell_the_way
+    [ -n "$(pid_of namesrv)" ] || { echo "the name server is not running. First: $self start --dir $namesrv_dir" >&2; exit 1; }
+    print_connection_help
     ;;
   leader)
-    silent=''
+    unresponsive=''
     for n in $(replicas); do
       p=$(($(replica_port "$n") + 3))
-      [ -n "$(running "broker-$n")" ] || continue
+      [ -n "$(pid_of "broker-$n")" ] || continue
       code=0
       metrics=$(exec 2>/dev/null && exec 3<>"/dev/tcp/127.0.0.1/$p" && printf 'GET /metrics HTTP/1.0\r\n\r\n' >&3 && timeout 2 cat <&3) 2>/dev/null || code=$?
       if grep -Eq '^argosy_raft_leader(\{[^}]*\})? 1(\.0)?$' <<<"$metrics"; then
         echo "$n"
         exit 0
       fi
-      [ "$code" != 124 ] || silent="$silent $n"
+      [ "$code" != 124 ] || unresponsive="$unresponsive $n"
     done
-    if [ -n "$silent" ]; then
-      echo "not known: no answer within 2 s from replica$silent, and no other one leads" >&2
+    if [ -n "$unresponsive" ]; then
+      echo "the leader is unknown: no response within 2 s from replica$unresponsive, and no other replica is the leader" >&2
     else
-      echo "no replica leads" >&2
+      echo "there is no leader" >&2
     fi
     exit 1
     ;;
@@ -778,7 +778,7 @@ case $command in
     check_target
     build_if_needed
     for t in $(targets); do
-      if [ -n "$(running "$(server_of "$t")")" ]; then check_configuration "$(server_of "$t")"; fi
+      if [ -n "$(pid_of "$(server_of "$t")")" ]; then check_configuration "$(server_of "$t")"; fi
     done
     for t in $(targets); do stop_server "$(server_of "$t")" >/dev/null; done
     for t in $(targets); do launch_server "$(server_of "$t")"; done
@@ -799,62 +799,62 @@ case $command in
     cat "$log"
     ;;
   add)
-    check_new "$target"
+    check_new_replica "$target"
     build_if_needed
-    start_new "$target"
+    start_new_replica "$target"
     # Exit code 5 means that there is currently no leader.
     members=$(raft status --timeout 60s -o json) || [ $? = 5 ]
     # shellcheck disable=SC2046
     grep -Eq "\"replicaId\" *: *$target[^0-9]" <<<"$members" ||
-      raft add --timeout 60s --replica "$target" $(peer_of "$target") ||
-      give_up "$target" $?
+      raft add --timeout 60s --replica "$target" $(address_options "$target") ||
+      abort_addition "$target" $?
     raft promote --timeout 60s --replica "$target" --wait "$wait"
     ;;
   remove)
     check_target
     build_if_needed
-    [ -n "$(running namesrv)" ] || {
-      echo "the name server does not run, and only the group knows who belongs to it. First: $self start --dir $home" >&2
-      echo "Replicas that were removed already do not hinder that start." >&2
+    [ -n "$(pid_of namesrv)" ] || {
+      echo "the name server is not running, so the broker group's members cannot be read. First: $self start --dir $namesrv_dir" >&2
+      echo "Replicas that were already removed do not block that start." >&2
       exit 1
     }
     case " $(retired_ids) " in
-      *" $target "*) ;; # by hand
+      *" $target "*) ;; # Already removed with "argosy raft remove".
       *) raft remove --timeout 60s --replica "$target" ;;
     esac
-    removed_from_group "$target"
+    finish_removal "$target"
     ;;
   replace)
     check_target
-    check_new "$second"
+    check_new_replica "$replacement"
     build_if_needed
-    start_new "$second"
+    start_new_replica "$replacement"
     # shellcheck disable=SC2046
-    raft replace --timeout 60s --replica "$target" --with "$second" $(peer_of "$second") --wait "$wait" ||
-      give_up "$second" $?
-    removed_from_group "$target"
+    raft replace --timeout 60s --replica "$target" --with "$replacement" $(address_options "$replacement") --wait "$wait" ||
+      abort_addition "$replacement" $?
+    finish_removal "$target"
     ;;
   wipe)
     if [ "$target" = removed ] || is_removed "$target"; then
       for n in $cluster_removed; do
         [ "$target" = removed ] || [ "$target" = "$n" ] || continue
-        [ -z "$(running "broker-$n")" ] || { echo "broker-$n still runs: nothing of it is deleted" >&2; exit 1; }
+        [ -z "$(pid_of "broker-$n")" ] || { echo "broker-$n is still running, so its data was not deleted" >&2; exit 1; }
         rm -rf "$dir/broker-$n" "$dir/broker-$n.yaml" "$dir/logs/broker-$n.log"
-        echo "deleted what replica $n left"
+        echo "deleted the data of replica $n"
       done
       exit 0
     fi
     if [ -n "$target" ]; then
       check_target
       case $target in namesrv) echo "a name server keeps no data" >&2; exit 2 ;; esac
-      [ -z "$(running "broker-$target")" ] || {
-        echo "broker-$target runs; stop it first: $self stop $target --dir $dir" >&2; exit 1; }
+      [ -z "$(pid_of "broker-$target")" ] || {
+        echo "broker-$target is running; stop it first: $self stop $target --dir $dir" >&2; exit 1; }
       rm -rf "$dir/broker-$target"
-      echo "wiped replica $target; started again it waits as a stranger: $self replace $target M --dir $dir"
+      echo "wiped replica $target; it is no longer a member, so replace it: $self replace $target M --dir $dir"
       exit 0
     fi
     for name in $own_namesrv $(all_replicas | sed 's/^/broker-/'); do
-      [ -z "$(running "$name")" ] || { echo "$name runs; stop the cluster first: $self stop --dir $dir" >&2; exit 1; }
+      [ -z "$(pid_of "$name")" ] || { echo "$name is running; stop the cluster first: $self stop --dir $dir" >&2; exit 1; }
     done
     rm -rf "$dir"/broker-* "$dir"/namesrv.yaml "$dir"/*.pid "$dir"/logs "$dir"/cluster.env "$dir"/cluster.secret "$dir"/bootstrap-unfinished "$dir"/groups
     echo "wiped $dir"

@@ -10,7 +10,7 @@ set -euo pipefail
 
 if [ "${ARGOSY_LOSSY:-}" != inside ]; then
   if ! command -v tc >/dev/null || ! command -v ip >/dev/null || ! unshare -rn true 2>/dev/null; then
-    echo "SKIPPED: a network that loses packets needs user namespaces, and tc and ip (package iproute2)"
+    echo "SKIPPED: packet loss needs user namespaces, and tc and ip (package iproute2)"
     exit 0
   fi
   ARGOSY_LOSSY=inside exec unshare -rn bash "$0" "$@"
@@ -19,12 +19,12 @@ fi
 # Use Ethernet-sized packets, because a large packet would be dropped or delivered as a whole.
 ip link set lo mtu 1500 up
 if tc qdisc add dev lo root netem loss 1% delay 1ms 2>/dev/null; then
-  echo "one packet in a hundred is lost"
+  echo "dropping 1% of the packets"
 elif tc qdisc add dev lo root tbf rate 200mbit burst 32kb limit 48kb 2>/dev/null; then
   # This kernel has no netem. Emulate a router with a small buffer, which drops bursts.
-  echo "packets that come in bursts beyond 200 Mbit/s are lost"
+  echo "dropping packets in bursts above 200 Mbit/s"
 else
-  echo "SKIPPED: this kernel can make no packets disappear"
+  echo "SKIPPED: this kernel supports neither netem nor tbf, so it cannot drop packets"
   exit 0
 fi
 "$@" &
@@ -37,5 +37,5 @@ while kill -0 "$command" 2>/dev/null; do wait "$command" || code=$?; done
 trap - INT TERM
 lost=$(tc -s qdisc show dev lo | sed -n 's/.*dropped \([0-9]*\),.*/\1/p' | head -n 1)
 echo "$lost packets were lost"
-[ "$lost" -gt 0 ] || { echo "a network that loses nothing proves nothing" >&2; exit 1; }
+[ "$lost" -gt 0 ] || { echo "the run is invalid, because no packet was dropped" >&2; exit 1; }
 exit "$code"

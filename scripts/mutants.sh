@@ -24,18 +24,18 @@ Examples:
 USAGE
 }
 
-refuse() { echo "$1; see scripts/mutants.sh --help" >&2; exit 2; }
+reject() { echo "$1; see scripts/mutants.sh --help" >&2; exit 2; }
 
 args=()
 while [ $# -gt 0 ]; do
   case $1 in
     --seconds | --minutes)
-      [[ ${2:-} =~ ^[1-9][0-9]{0,8}$ ]] || refuse "$1 takes a number from 1 on, not '${2:-}'"
+      [[ ${2:-} =~ ^[1-9][0-9]{0,8}$ ]] || reject "$1 takes a positive number, not '${2:-}'"
       args+=("${1#--}=$2"); shift 2 ;;
     --resume) args+=(resume); shift ;;
     --table) args+=(table); shift ;;
     -h | --help) usage; exit 0 ;;
-    -*) refuse "unknown option $1" ;;
+    -*) reject "unknown option $1" ;;
     *) args+=("$1"); shift ;;
   esac
 done

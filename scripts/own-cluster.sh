@@ -32,7 +32,7 @@ need_base_port() { need_number "$1" 1024 65400 "${2:-}"; }
 require_own_folder() {
   case $1 in data/chaos | data/catchup | data/loads | "$caller/argosy-chaos") [ -f "$1/cluster.env" ] || return 0 ;; esac
   if [ -d "$1" ] && [ -n "$(ls -A "$1")" ] && [ ! -f "$1/own-cluster" ]; then
-    echo "$1 holds a cluster that somebody started, or files of others; they are not touched. Choose another --dir" >&2
+    echo "$1 contains a cluster or files that this script did not create; they were not touched. Choose another --dir" >&2
     exit 1
   fi
 }
@@ -94,7 +94,7 @@ end_own_cluster() {
     wait "$own_process" || true
     # A suspended client does not handle the first signal.
     kill -KILL -- "-$own_process" 2>/dev/null || true
-    echo "interrupted: everything that it started is stopped, and there is no result" >&2
+    echo "interrupted: all processes of this run were stopped, and there is no result" >&2
   fi
   [ ! -f "$own_dir/g2/cluster.env" ] || "$scripts/cluster.sh" stop --dir "$own_dir/g2" >/dev/null
   [ ! -f "$own_dir/cluster.env" ] || "$scripts/cluster.sh" stop --dir "$own_dir" --base-port "$own_base_port" >/dev/null

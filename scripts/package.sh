@@ -53,10 +53,10 @@ if [ -n "$only_archive" ] && [ -n "$image_base$unpacked$dependencies" ]; then
   exit 2
 fi
 case $(uname -m) in
-  aarch64 | arm64) here=linux-arm64 architecture=arm64 ;;
-  *) here=linux-x64 architecture=amd64 ;;
+  aarch64 | arm64) host_platform=linux-arm64 architecture=arm64 ;;
+  *) host_platform=linux-x64 architecture=amd64 ;;
 esac
-platforms=${platforms:-$here}
+platforms=${platforms:-$host_platform}
 
 . scripts/toolchain.sh
 . scripts/build.sh
@@ -92,11 +92,11 @@ build_for_applications() {
   local goals=(package dependency:build-classpath -Dmdep.outputFile=target/classpath)
   [ -z "$dependencies" ] || goals+=(org.cyclonedx:cyclonedx-maven-plugin:2.9.3:makeAggregateBom -DschemaVersion=1.6
     -DoutputFormat=json -DoutputReactorProjects=false -DincludeProvidedScope=false)
-  echo "==> building Argosy (the first time Maven downloads its libraries, which takes some minutes)"
+  echo "==> building Argosy (the first build downloads libraries, which takes a few minutes)"
   run_maven -pl "client/shaded,client/junit,client/spring${1:+,$1}" "${goals[@]}"
 }
 
-lay_out_maven() {
+assemble_maven() {
   rm -rf "$out/maven"
   publish argosy-client client/shaded client/core io.argosy.client
   publish argosy-test client/junit client/junit io.argosy.test
@@ -106,7 +106,7 @@ lay_out_maven() {
 
 if [ -n "$only_maven" ]; then
   build_for_applications
-  lay_out_maven
+  assemble_maven
   exit 0
 elif [ -n "$unpacked$only_archive" ]; then
   build_jars chaos_tests_are_built
@@ -114,15 +114,15 @@ else
   build_for_applications tools/cli,chaos-tests
 fi
 
-# lay_out DIR CONF DATA [NATIVE]: creates bin, conf and lib in DIR, configured for the directories CONF and DATA. The native
+# assemble DIR CONF DATA [NATIVE]: creates bin, conf and lib in DIR, configured for the directories CONF and DATA. The native
 # libraries are extracted into NATIVE.
-lay_out() {
+assemble() {
   mkdir -p "$1/bin" "$1/conf" "$1/lib" "$1/monitoring"
   cp scripts/{argosy,jvm.sh,class-archive.sh,cluster.sh,own-cluster.sh,chaos.sh,lossy.sh,simulate.sh} "$1/bin/"
   # Classes that only "argosy chaos run" loads. The RocketMQ gRPC client is omitted, because it would double the size.
   mkdir -p "$1/chaos"
   cp chaos-tests/target/argosy-chaos-tests-*.jar chaos-tests/src/main/resources/logback.xml "$1/chaos/"
-  lay_out_simulator "$1/sim"
+  assemble_simulator "$1/sim"
   # Include the files that the documentation links to.
   cp LICENSE README.md README_zh.md ARCHITECTURE.md CHANGELOG.md CONTRIBUTING.md RELEASING.md SECURITY.md "$1/"
   cp -r docs "$1/"
@@ -137,8 +137,8 @@ lay_out() {
   "$jdk/bin/java" packaging/NativeLibraries.java tools/cli/target/argosy-cli/lib "$1/lib" "$platforms" ${4:+"$4"}
 }
 
-# lay_out_simulator DIR: copies the classes of "argosy sim". They are among Raft's test classes, but need no test library.
-lay_out_simulator() {
+# assemble_simulator DIR: copies the classes of "argosy sim". They are among Raft's test classes, but need no test library.
+assemble_simulator() {
   local classes=raft/target/test-classes main=io/argosy/raft/sim/Campaign.class
   if [ ! -f $classes/$main ] || [ -n "$(find raft/src -name '*.java' -newer $classes/$main -print -quit)" ]; then
     build_simulator raft
@@ -149,9 +149,9 @@ lay_out_simulator() {
   find "$1/classes/io" -type d -empty -delete
 }
 
-# only_linux LIB [-glibc]: removes the native libraries of other operating systems. With -glibc it also removes the musl
+# keep_linux_libraries LIB [-glibc]: removes the native libraries of other operating systems. With -glibc it also removes the musl
 # builds, which saves 7 MB per platform.
-only_linux() {
+keep_linux_libraries() {
   local linux
   linux=$(tr , '\n' <<<"$platforms" | sed -n "s/^linux-.*/&${2:-}/p" | paste -s -d , -)
   rm -r "$1"
@@ -169,29 +169,29 @@ configuration() {
 }
 
 if [ -n "$unpacked" ]; then
-  [ ! -e "$unpacked" ] || { echo "$unpacked exists already" >&2; exit 2; }
-  lay_out "$unpacked" conf data
+  [ ! -e "$unpacked" ] || { echo "$unpacked already exists" >&2; exit 2; }
+  assemble "$unpacked" conf data
   exit 0
 fi
 
 rm -rf "$out"
 mkdir -p "$out"
-echo "==> laying out argosy $version for $platforms"
+echo "==> assembling argosy $version for $platforms"
 archive=$out/argosy-$version
-lay_out "$archive" conf data "$out/native"
+assemble "$archive" conf data "$out/native"
 if [ -n "$only_archive" ]; then
   mvn -B -ntp -q -f packaging/pom.xml assembly:single@archive
   ls -l "$out"/*.tar.gz
   exit 0
 fi
 
-lay_out_deb() {
+assemble_deb() {
   local root=$out/deb/root
   mkdir -p "$root/usr/share/argosy" "$root/usr/share/doc/argosy" "$root/usr/share/bash-completion/completions" \
     "$root/usr/lib/systemd/system" "$root/etc/argosy" "$root/etc/default" "$root/etc/needrestart/conf.d"
   cp -r "$archive/." "$root/usr/share/argosy/"
   rm -r "$root/usr/share/argosy/conf"
-  only_linux "$root/usr/share/argosy/lib" -glibc
+  keep_linux_libraries "$root/usr/share/argosy/lib" -glibc
   cp LICENSE "$root/usr/share/doc/argosy/copyright"
   cp packaging/src/systemd/* "$root/usr/lib/systemd/system/"
   cp packaging/src/deb/default "$root/etc/default/argosy"
@@ -208,9 +208,9 @@ lay_out_deb() {
   esac
 }
 
-# with_libraries DIR FILE...: copies programs of this machine, and the libraries that they load, to the same paths under DIR.
+# copy_with_libraries DIR FILE...: copies programs of this machine, and the libraries that they load, to the same paths under DIR.
 # For files under target/packages only the libraries are copied: the files are already in the image, or in one of its jars.
-with_libraries() {
+copy_with_libraries() {
   local root=$1 file
   shift
   # ldd fails if a file is for another platform or loads no library.
@@ -222,7 +222,7 @@ with_libraries() {
     done
 }
 
-lay_out_image() {
+assemble_image() {
   local root=$out/image
   mkdir -p "$root/opt/argosy" "$root/tmp" "$root/var/lib/argosy"
   cp -r "$archive/." "$root/opt/argosy/"
@@ -230,10 +230,10 @@ lay_out_image() {
   # These scripts need system tools that the image lacks.
   rm -r "$root"/opt/argosy/{chaos,sim} "$root"/opt/argosy/bin/{cluster,own-cluster,class-archive,chaos,lossy,simulate}.sh
   if [ -n "$image_base" ]; then
-    only_linux "$root/opt/argosy/lib"
+    keep_linux_libraries "$root/opt/argosy/lib"
     return 0
   fi
-  only_linux "$root/opt/argosy/lib" -glibc
+  keep_linux_libraries "$root/opt/argosy/lib" -glibc
   # The available modules depend on the JDK. Native libraries are stripped only if binutils is installed.
   local modules=java.se module strip=--strip-java-debug-attributes
   for module in jdk.httpserver jdk.unsupported jdk.crypto.ec jdk.management jdk.naming.dns jdk.net jdk.random jdk.zipfs jdk.localedata; do
@@ -242,7 +242,7 @@ lay_out_image() {
   if command -v objcopy >/dev/null 2>&1; then strip=--strip-debug; fi
   "$jdk/bin/jlink" --output "$root/opt/java" "$strip" --no-man-pages --no-header-files --compress=2 --add-modules "$modules"
   mkdir -p "$root/bin" "$root/usr/lib/locale" "$root/etc"
-  with_libraries "$root" "$(command -v readlink)" "$(command -v dirname)" "$(command -v sed)" "$(command -v grep)" \
+  copy_with_libraries "$root" "$(command -v readlink)" "$(command -v dirname)" "$(command -v sed)" "$(command -v grep)" \
     "$(readlink -f /bin/sh)" "$root/opt/java/lib/server/libjvm.so" "$root/opt/java/lib/libzip.so" "$out/native"/*
   # Further parts of the C library, which native libraries and host name resolution load at run time.
   local libc part
@@ -257,12 +257,12 @@ lay_out_image() {
   printf 'hosts: files dns\n' >"$root/etc/nsswitch.conf"
 }
 
-lay_out_deb
-lay_out_image
+assemble_deb
+assemble_image
 # The image contains only the directory above, but the Maven plugin requires compiled classes.
 mkdir -p packaging/target/classes
-echo "==> packing (the first time Maven downloads its plugins)"
+echo "==> packaging (the first run downloads Maven plugins)"
 mvn -B -ntp -q -f packaging/pom.xml package "-Dimage.base=${image_base:-scratch}" "-Dimage.architecture=$architecture" \
   -Djib.skip=false
-lay_out_maven
+assemble_maven
 ls -l "$out"/*.tar.gz "$out"/*.deb "$out"/*.tar

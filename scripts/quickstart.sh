@@ -4,7 +4,7 @@
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
 set -euo pipefail
 # A cluster that keeps running gets a CLI profile, which is written with the caller's original environment.
-callers=("ARGOSY_PROFILE=${ARGOSY_PROFILE:-}" "ARGOSY_ENDPOINTS=${ARGOSY_ENDPOINTS:-}" "ARGOSY_SECRET_FILE=${ARGOSY_SECRET_FILE:-}")
+caller_environment=("ARGOSY_PROFILE=${ARGOSY_PROFILE:-}" "ARGOSY_ENDPOINTS=${ARGOSY_ENDPOINTS:-}" "ARGOSY_SECRET_FILE=${ARGOSY_SECRET_FILE:-}")
 . "$(dirname "$0")/own-cluster.sh"
 
 usage() {
@@ -38,7 +38,7 @@ build_argosy chaos_tests_are_built
 
 cluster_options=(--dir "$dir")
 [ -z "$base_port" ] || cluster_options+=(--base-port "$base_port")
-echo "==> one name server and three replicas: starting what does not run yet"
+echo "==> starting one name server and three replicas"
 scripts/cluster.sh start "${cluster_options[@]}"
 
 java=$(java_of_a_jdk)
@@ -51,8 +51,8 @@ if [ "$then_stop" = yes ]; then
   scripts/cluster.sh stop "${cluster_options[@]}"
   echo "The cluster is stopped. Its data is in $dir."
 else
-  echo "The cluster goes on running."
-  env "${callers[@]}" scripts/cluster.sh profile "${cluster_options[@]}"
+  echo "The cluster is still running."
+  env "${caller_environment[@]}" scripts/cluster.sh profile "${cluster_options[@]}"
   cat <<EOF
 Kill its leader with:
   scripts/cluster.sh kill \$(scripts/cluster.sh leader ${cluster_options[*]}) ${cluster_options[*]}

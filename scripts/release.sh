@@ -114,7 +114,7 @@ done
 command -v helm >/dev/null || reject "helm is not installed; install it, or run scripts/setup-tests.sh helm"
 git rev-parse --git-dir >/dev/null || reject "a release must be built in a Git clone"
 
-say() { printf '==> [%d:%02d] %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$*"; }
+print_status() { printf '==> [%d:%02d] %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$*"; }
 xml() { sed 's/&/\&amp;/g; s/</\&lt;/g; s/>/\&gt;/g' <<<"$1"; }
 
 # Copies the files that Git does not ignore. Files that were deleted but not yet committed are skipped.
@@ -177,7 +177,7 @@ collect_images() {
   mv "$image" "$out/argosy-$version-image-$other.tar"
 }
 
-say "copying the sources, and setting the version $version"
+print_status "copying the sources, and setting the version $version"
 rm -rf "$out" "$work"
 mkdir -p "$out"
 copy_sources "$work/source"
@@ -186,17 +186,17 @@ set_version
 apply_settings
 changelog_section | tail -n +2 >"$out/argosy-$version-notes.md"
 
-say "packaging the Helm chart"
+print_status "packaging the Helm chart"
 helm package packaging/helm/argosy --version "$version" --app-version "$version" --destination "$work" >/dev/null
 mv "$work/argosy-$version.tgz" "$out/argosy-$version-chart.tgz"
 
-say "building the packages"
+print_status "building the packages"
 scripts/package.sh --dependencies --platforms linux-x64,linux-arm64,macos-arm64 ${ARGOSY_IMAGE_BASE:+--image-base "$ARGOSY_IMAGE_BASE"}
 mv "target/packages/argosy-$version.tar.gz" "target/packages/argosy_$version.deb" "$out/"
 collect_images
 (cd target/packages/maven && zip -q -r -X "$out/argosy-$version-maven.zip" io)
 
-say "checking the versions, and writing the SBOM"
+print_status "checking the versions, and writing the SBOM"
 packaging/release/unpack.sh "$out" "$work/unpacked"
 packaging/release/check-versions.sh "$work/unpacked" "$version"
 packaging/release/sbom.sh "$work/unpacked" target/bom.json >"$out/argosy-$version.cdx.json"
@@ -207,4 +207,4 @@ sha256sum argosy* >"$work/SHA256SUMS"
 mv "$work/SHA256SUMS" .
 rm -rf "$work"
 cat SHA256SUMS
-say "Argosy $version is in target/release. Nothing was published."
+print_status "Argosy $version is in target/release. Nothing was published."

@@ -34,7 +34,7 @@ Both:
 --judge simulates the broker's leader layer with clients and operators, and checks the history against the documented
 guarantees (default 300 seeds). For each violation it prints the shortest history and the command that replays it:
   --steps L     comma-separated numbers of the steps to run
-  --theme T     skip the seeds that have another theme than T, such as FLOOD; an invalid theme prints the list
+  --theme T     skip the seeds whose theme is not T, such as FLOOD; an invalid theme prints the list
   --sums FILE   record a checksum of each seed's log in FILE, or compare with the recorded checksums. A refactoring must
                 leave them unchanged
 
@@ -56,18 +56,18 @@ Examples:
 USAGE
 }
 
-refuse() { echo "$1; see $command --help" >&2; exit 2; }
+reject() { echo "$1; see $command --help" >&2; exit 2; }
 
 level=OFF state=ledger judge='' options=()
 while [ $# -gt 0 ]; do
   case $1 in
     --seeds | --from | --minutes | --jobs | --seed | --voters | --seconds | --rate)
-      [[ ${2:-} =~ ^[1-9][0-9]{0,15}$ ]] || refuse "$1 takes a number from 1 on, not '${2:-}'"
-      [ "$1" != --voters ] || [ "$2" -le 7 ] || refuse "--voters takes 1 to 7, not $2"
+      [[ ${2:-} =~ ^[1-9][0-9]{0,15}$ ]] || reject "$1 takes a positive number, not '${2:-}'"
+      [ "$1" != --voters ] || [ "$2" -le 7 ] || reject "--voters takes 1 to 7, not $2"
       options+=("$1" "$2"); shift 2 ;;
     --judge) judge=1; shift ;;
     --dir | --shape | --without | --strikes | --steps | --sums | --theme)
-      [ -n "${2:-}" ] || refuse "$1 needs a value"
+      [ -n "${2:-}" ] || reject "$1 needs a value"
       options+=("$1" "$2"); shift 2 ;;
     --state) state=${2:-}; shift $(($# > 1 ? 2 : 1)) ;;
     --resume | --twice) options+=("$1"); shift ;;
@@ -79,20 +79,20 @@ done
 case $state in
   ledger) module=raft main=io.argosy.raft.sim.Campaign ;;
   broker | rocksdb) module=broker main=io.argosy.broker.simulation.BrokerCampaign ;;
-  *) refuse "--state takes ledger, broker or rocksdb, not '$state'" ;;
+  *) reject "--state takes ledger, broker or rocksdb, not '$state'" ;;
 esac
 
 if [ -n "$judge" ]; then
-  [ "$state" = ledger ] || refuse "--state does not go with --judge"
+  [ "$state" = ledger ] || reject "--state cannot be combined with --judge"
   module=broker main=io.argosy.broker.simulation.leading.JudgeCampaign
 else
-  [[ " ${options[*]-} " != *" --steps "* ]] || refuse "--steps goes with --judge"
-  [[ " ${options[*]-} " != *" --sums "* ]] || refuse "--sums goes with --judge"
-  [[ " ${options[*]-} " != *" --theme "* ]] || refuse "--theme goes with --judge"
+  [[ " ${options[*]-} " != *" --steps "* ]] || reject "--steps needs --judge"
+  [[ " ${options[*]-} " != *" --sums "* ]] || reject "--sums needs --judge"
+  [[ " ${options[*]-} " != *" --theme "* ]] || reject "--theme needs --judge"
 fi
 
 if [ -d "$home/sim/classes" ]; then
-  [ $module = raft ] || refuse "--state and --judge need a source tree"
+  [ $module = raft ] || reject "--state and --judge need a source tree"
   . "$home/bin/jvm.sh"
   find_java || exit 1
   classes="$home/sim/classes:$home/lib/*"

@@ -30,7 +30,7 @@ missing_tools() {
 }
 
 # Uses the distribution's default JDK if it has no package for JDK 17.
-packaged() {
+available_packages() {
   case " $1 " in
     *" openjdk-17-jdk-headless "*)
       if command -v apt-cache >/dev/null 2>&1 && ! apt-cache show openjdk-17-jdk-headless >/dev/null 2>&1; then
@@ -41,7 +41,7 @@ packaged() {
   echo "$1"
 }
 
-say_what_is_old() {
+print_outdated_tools() {
   local java
   java=$(java_of_a_jdk)
   if [ -n "$java" ] && [ "$(java_major "$java")" -lt 17 ]; then
@@ -49,7 +49,7 @@ say_what_is_old() {
   fi
   if command -v mvn >/dev/null 2>&1 && ! maven_is_recent; then
     echo "Found $(mvn -v 2>/dev/null | head -1) ($(command -v mvn)); Maven 3.8 or newer is needed." >&2
-    echo "If the system's package is as old: unpack a newer one from the Apache Maven site, its bin folder first in PATH." >&2
+    echo "If the system's package is too old, download Apache Maven, and put its bin directory first in PATH." >&2
   fi
 }
 
@@ -58,22 +58,22 @@ ensure_toolchain() {
   missing=$(missing_tools)
   [ -n "$missing" ] || return 0
   if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null 2>&1; then
-    echo "==> installing $missing(some minutes)"
+    echo "==> installing $missing(takes a few minutes)"
     # shellcheck disable=SC2086,SC2046
     if ! apt-get update -q ||
-      ! DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends $(packaged "$missing") ca-certificates; then
-      echo "The installation failed. Check network and package sources, then run again; or install yourself: $missing" >&2
+      ! DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends $(available_packages "$missing") ca-certificates; then
+      echo "The installation failed. Check network and package sources, then run again; or install these manually: $missing" >&2
       exit 1
     fi
     missing=$(missing_tools)
     [ -n "$missing" ] || return 0
     echo "still missing after the installation: $missing" >&2
-    say_what_is_old
+    print_outdated_tools
     exit 1
   fi
   echo "Argosy needs a JDK (17 or newer) and Maven (3.8 or newer). Missing: $missing" >&2
-  say_what_is_old
+  print_outdated_tools
   echo "On Debian or Ubuntu run:" >&2
-  echo "    sudo apt-get install -y $(packaged "$missing")" >&2
+  echo "    sudo apt-get install -y $(available_packages "$missing")" >&2
   exit 1
 }

@@ -18,7 +18,7 @@ case ${1:-} in
 esac
 jdks=()
 for jdk in "$@"; do
-  [ -x "$jdk/bin/javac" ] || { echo "$jdk is no folder of a JDK; see scripts/try-maven.sh --help" >&2; exit 2; }
+  [ -x "$jdk/bin/javac" ] || { echo "$jdk is not a JDK directory; see scripts/try-maven.sh --help" >&2; exit 2; }
   jdks+=("$(readlink -f "$jdk")")
 done
 cd "$(dirname "$(readlink -f "$0")")/.."
@@ -37,40 +37,40 @@ fail() {
 
 # Maven never downloads a release twice, so it gets a local repository that links to all cached artifacts except Argosy.
 mkdir -p "$work/repository/io"
-for folder in ~/.m2/repository/* ~/.m2/repository/io/*; do
-  case $folder in
+for directory in ~/.m2/repository/* ~/.m2/repository/io/*; do
+  case $directory in
     */repository/io | */repository/io/argosy) ;;
-    *) [ ! -d "$folder" ] || ln -s "$folder" "$work/repository/${folder#*/.m2/repository/}" ;;
+    *) [ ! -d "$directory" ] || ln -s "$directory" "$work/repository/${directory#*/.m2/repository/}" ;;
   esac
 done
 mkdir "$work/first"
 cp -r client/junit/src/it/first/pom.xml client/junit/src/it/first/src "$work/first/"
-folder=$PWD/target/packages/maven
+directory=$PWD/target/packages/maven
 export MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC ${MAVEN_OPTS:-}"
-first() {
-  (cd "$work/first" && mvn -B -ntp "-Dmaven.repo.local=$work/repository" "-Dargosy.repo=file://$folder" "$@") >"$work/log" 2>&1
+run_maven() {
+  (cd "$work/first" && mvn -B -ntp "-Dmaven.repo.local=$work/repository" "-Dargosy.repo=file://$directory" "$@") >"$work/log" 2>&1
 }
 
 for jdk in "${jdks[@]}"; do
   for profiles in '' junit6 own-grpc junit6,own-grpc; do
-    what="first project, Java $(java_major "$jdk/bin/java")${profiles:+, $profiles}"
+    test_name="first project, Java $(java_major "$jdk/bin/java")${profiles:+, $profiles}"
     rm -rf "$work/first/target"
-    began=$SECONDS
-    JAVA_HOME=$jdk first test ${profiles:+-P "$profiles"} || fail "$what"
-    grep -q 'Tests run: 3, Failures: 0, Errors: 0, Skipped: 0' "$work/log" || fail "$what: not all three tests ran"
-    echo "ok  $what ($((SECONDS - began)) s)"
+    start=$SECONDS
+    JAVA_HOME=$jdk run_maven test ${profiles:+-P "$profiles"} || fail "$test_name"
+    grep -q 'Tests run: 3, Failures: 0, Errors: 0, Skipped: 0' "$work/log" || fail "$test_name: not all three tests ran"
+    echo "ok  $test_name ($((SECONDS - start)) s)"
   done
 done
 
 plugin=org.apache.maven.plugins:maven-dependency-plugin:3.8.1
-first $plugin:tree -DoutputType=dot "-DoutputFile=$work/tree" $plugin:build-classpath "-Dmdep.outputFile=$work/classpath" ||
+run_maven $plugin:tree -DoutputType=dot "-DoutputFile=$work/tree" $plugin:build-classpath "-Dmdep.outputFile=$work/classpath" ||
   fail "dependency:tree"
 children=$(sed -n 's/.*"io.argosy:argosy-client:[^"]*" -> "[^:]*:\([^:]*\):.*/\1/p' "$work/tree" | xargs)
-[ "$children" = "slf4j-api zstd-jni" ] || fail "argosy-client brings: $children"
-echo "ok  argosy-client brings: $children"
+[ "$children" = "slf4j-api zstd-jni" ] || fail "argosy-client depends on: $children"
+echo "ok  argosy-client depends on: $children"
 
 # The lines that the examples print on success.
-endings=("All tasks are done." "Everybody has everything." "Each group has what it asked for." "All orders are shipped."
+final_lines=("All tasks are done." "Everybody has everything." "Each group has what it asked for." "All orders are shipped."
   "ms: the tea is ready" "Delivered: payment-3" "The first worker is too late" "12 * 12 = 144")
 for commit in 8335428 fc4db6e 87d45687 91d7ca40 2990eb71; do
   old=$work/$commit
@@ -81,7 +81,7 @@ for commit in 8335428 fc4db6e 87d45687 91d7ca40 2990eb71; do
     for file in "$old"/examples/src/main/java/io/argosy/examples/[[:upper:]]*.java; do
       sources+=("$file") programs+=("io.argosy.examples.$(basename "$file" .java)")
     done
-    expected+=("${endings[@]}")
+    expected+=("${final_lines[@]}")
   fi
   client=$old/client/core/src/main/java:$old/libs/wire/src/main/java
   [ -d "$old/client/core" ] || client=$old/client/src/main/java:$old/wire/src/main/java

@@ -92,7 +92,7 @@ trap stop_stages EXIT
 trap 'exit 130' INT
 trap 'exit 143' TERM HUP
 
-say() { printf '==> [%d:%02d] %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$*"; }
+print_status() { printf '==> [%d:%02d] %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$*"; }
 
 # stage NAME MAVEN_ARGUMENT...: runs Maven, and records success in the file NAME.passed.
 # Maven continues after failed tests and still exits with 0, so its log decides too.
@@ -101,9 +101,9 @@ stage() {
   shift
   if mvn "${options[@]}" "$@" 2>&1 </dev/null | tee "$log" | progress && ! grep -q '^\[ERROR\]' "$log"; then
     touch "$logs/$name.passed"
-    say "$name: passed"
+    print_status "$name: passed"
   else
-    say "$name: FAILED; see $log"
+    print_status "$name: FAILED; see $log"
   fi
 }
 
@@ -134,7 +134,7 @@ suite() {
 # Otherwise the first cluster would create the class archive, within the time limit of its start.
 create_class_archive() {
   scripts/class-archive.sh >"$logs/class-archive.log" 2>&1 </dev/null ||
-    say "servers start without a class archive; see $logs/class-archive.log"
+    print_status "servers start without a class archive; see $logs/class-archive.log"
 }
 
 failed=''
@@ -146,7 +146,7 @@ await() {
   for name in "$@"; do
     [ ! -e "$logs/$name.passed" ] || continue
     failed+=" $name"
-    say "errors of the stage $name, from $logs/$name.log"
+    print_status "errors of the stage $name, from $logs/$name.log"
     grep -E -m 60 '^\[(ERROR|WARNING)\] +[^ ]|^Unable to parse' "$logs/$name.log" | cut -c 1-300 || tail -n 20 "$logs/$name.log"
   done
 }
@@ -157,13 +157,13 @@ report() {
 }
 
 finish() {
-  [ -z "$failed" ] || { say "FAILED:$failed"; exit 1; }
-  say "PASSED"
+  [ -z "$failed" ] || { print_status "FAILED:$failed"; exit 1; }
+  print_status "PASSED"
   exit 0
 }
 
 run_ordinary_tests() {
-  say "testing"
+  print_status "testing"
   suite unit-tests unit &
   suite server-tests servers &
   suite embedded-tests embedded &
@@ -174,7 +174,7 @@ run_ordinary_tests() {
 
 run_part() {
   local name=$1 classes=$logs/$1.classes others=$PWD/$logs/$1.excluded start=$SECONDS before=$failed result=PASSED
-  say "testing the part $name"
+  print_status "testing the part $name"
   classes_of_part "$name" >"$classes"
   if [[ $(modules_of_part "$name") = *chaos-tests* ]]; then create_class_archive & wait; fi
   # The other classes are excluded, because -Dtest would override the selection in the POMs.
@@ -183,7 +183,7 @@ run_part() {
     "-Dsurefire.excludesFile=$others" "-Dfailsafe.excludesFile=$others" &
   while kill -0 $! 2>/dev/null; do
     if [ $((SECONDS - start)) -ge $((part_minutes * 60)) ]; then
-      say "$name: stopped after $part_minutes minutes, in $(sed -n 's/.*] Running //p' "$logs/$name.log" | tail -n 1)"
+      print_status "$name: stopped after $part_minutes minutes, in $(sed -n 's/.*] Running //p' "$logs/$name.log" | tail -n 1)"
       stop_stages
       break
     fi
@@ -197,7 +197,7 @@ run_part() {
 }
 
 if [ "$lint" = yes ]; then
-  say "checking all files"
+  print_status "checking all files"
   stage format -pl tools/lint spotless:check@format &
   stage lint -pl tools/lint -am compile compiler:testCompile@lint &
   await format lint
@@ -207,7 +207,7 @@ fi
 rm -rf {.,libs,client,tools}/*/target/{surefire,failsafe}-reports
 if [ "$setup" = yes ]; then { scripts/setup-tests.sh </dev/null | sed 's/^/    /' || true; } & fi
 if [ "$build" = yes ]; then
-  say "building"
+  print_status "building"
   stage build -T 1C -DskipTests pre-integration-test &
   await build
   [ -z "$failed" ] || finish

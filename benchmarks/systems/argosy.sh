@@ -6,7 +6,7 @@ unset ARGOSY_SECRET_FILE ARGOSY_ENDPOINTS
 work=$BENCH_WORK/argosy base=24300 checkout=$home
 # BENCH_BASELINE names another built checkout. Its servers and its client run with this checkout's load generator.
 if [ -n "${BENCH_BASELINE:-}" ]; then work=$BENCH_WORK/baseline base=24500 checkout=$BENCH_BASELINE; fi
-cluster() { local verb=$1; shift; "$checkout/scripts/cluster.sh" "$verb" "$@" --dir "$work" --base-port "$base"; }
+cluster() { local command=$1; shift; "$checkout/scripts/cluster.sh" "$command" "$@" --dir "$work" --base-port "$base"; }
 export ARGOSY_PROFILE=none ARGOSY_ENDPOINTS=127.0.0.1:$base ARGOSY_SECRET_FILE=$work/cluster.secret
 if [ -f "$work/variant" ]; then ARGOSY_FLUSH=$(cat "$work/variant"); export ARGOSY_FLUSH; fi
 
@@ -19,7 +19,7 @@ case ${1:-} in
     "$0" wipe
     mkdir -p "$work"
     echo "${2:?variant}" >"$work/variant"
-    # So that a disk shared by three replicas lasts: 4 GiB each, as much as Kafka's topics keep, unless said otherwise.
+    # Three replicas share the disk, so each retains 4 GiB by default, as Kafka's topics do.
     ARGOSY_FLUSH=$2 ARGOSY_RAFT_MAX_BYTES=${BENCH_ARGOSY_MAX_BYTES:-4GiB} cluster start >/dev/null
     ;;
   stop) [ ! -f "$work/cluster.env" ] || cluster stop >/dev/null ;;
@@ -38,21 +38,21 @@ case ${1:-} in
     # An older baseline checkout has the CLI module at the top level.
     lib=$checkout/tools/cli/target/argosy-cli/lib
     [ -d "$lib" ] || lib=$checkout/cli/target/argosy-cli/lib
-    path=$(bench_path):$lib/* own=(-O "opsPorts=$((base + 13)),$((base + 23)),$((base + 33))")
+    path=$(bench_path):$lib/* driver_options=(-O "opsPorts=$((base + 13)),$((base + 23)),$((base + 33))")
     case " $* " in
       *" --driver official "*)
         path="$(bench_path):$BENCH_WORK/official/classes:$BENCH_WORK/official/lib/*"
-        own=(-O "clientPorts=$((base + 10)),$((base + 20)),$((base + 30))")
+        driver_options=(-O "clientPorts=$((base + 10)),$((base + 20)),$((base + 30))")
         ;;
       *" --driver rocketmq "*)
         path="$(bench_path):$BENCH_WORK/rocketmq/classes:$BENCH_WORK/rocketmq/lib/*"
-        own=(-O "brokerPorts=$((base + 10)),$((base + 20)),$((base + 30))" -O topics=control)
+        driver_options=(-O "brokerPorts=$((base + 10)),$((base + 20)),$((base + 30))" -O topics=control)
         client_flags="$client_flags -Drocketmq.serialize.type=ROCKETMQ -Drocketmq.client.logRoot=$work/client-logs -Drocketmq.client.logLevel=ERROR"
         ;;
     esac
     # shellcheck disable=SC2086
     exec "$java" $client_flags -Drocketmq.log.level=WARN -Duser.home="$work" -cp "$path" io.argosy.benchmarks.BenchMain \
-      "$@" --endpoints "$ARGOSY_ENDPOINTS" --pids "$work" --control "$self" "${own[@]}"
+      "$@" --endpoints "$ARGOSY_ENDPOINTS" --pids "$work" --control "$self" "${driver_options[@]}"
     ;;
   *) sed -n '2,3p' "$0" >&2; exit 2 ;;
 esac

@@ -1,11 +1,11 @@
-# Sourced by the programs that handle one system each, for scripts/bench.sh. Each takes a verb:
-#   prepare CONTESTANTS  downloads and compiles what they need
+# Sourced by the scripts that control one system each, for scripts/bench-compare.sh. Each takes a command:
+#   prepare NAMES        downloads and compiles the clients of these configurations
 #   start VARIANT        three replicas on loopback, in $BENCH_WORK/SYSTEM
 #   stop | wipe
-#   kill N|all           SIGKILL; restart N|all starts what is down
-#   create-topic T Q [KIND], delete-topic T      KIND: of its messages, normal, fifo or transaction
+#   kill N|all           SIGKILL; restart N|all starts the killed replicas
+#   create-topic T Q [KIND], delete-topic T      KIND is the message type: normal, fifo or transaction
 #   bench ARGUMENTS      runs a measurement against it
-# Processes are only ever ended by the ids in their files.
+# Processes are stopped only by the IDs in their PID files.
 set -euo pipefail
 home=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 self=$home/benchmarks/systems/$(basename "$0")
@@ -20,7 +20,7 @@ java=java
 # The same for every client.
 client_flags="-XX:+UseParallelGC -Xms1g -Xmx1g -XX:-UsePerfData ${BENCH_JAVA_OPTS:-}"
 
-# The part of Argosy that measures, with nothing that another system's client might have in another version.
+# The load generator's class path, without libraries that could conflict with those of another system's client.
 bench_path() {
   local lib=$home/tools/cli/target/argosy-cli/lib jar path=''
   for jar in "$lib"/argosy-benchmarks-*.jar "$lib"/HdrHistogram-*.jar "$lib"/picocli-*.jar "$lib"/jackson-*.jar; do
@@ -29,7 +29,7 @@ bench_path() {
   echo "${path#:}"
 }
 
-# fetch_peer NAME: libraries and driver of a peer.
+# fetch_peer NAME: downloads the libraries of another system, and compiles its driver.
 fetch_peer() {
   local name=$1 into=$BENCH_WORK/$1 source=$home/benchmarks/peers/$1
   if [ ! -f "$into/lib/.complete" ] || [ "$source/pom.xml" -nt "$into/lib/.complete" ]; then
@@ -50,7 +50,7 @@ fetch_peer() {
   fi
 }
 
-# launch NAME LOG COMMAND...: in the background, its id in $pids/NAME.pid.
+# launch NAME LOG COMMAND...: starts the command in the background, and writes its process ID to $pids/NAME.pid.
 launch() {
   local name=$1 log=$2
   shift 2
@@ -59,12 +59,12 @@ launch() {
   echo $! >"$pids/$name.pid"
 }
 
-# end NAME SIGNAL: returns when it is gone.
-end() {
+# stop_process NAME SIGNAL: returns when the process has exited.
+stop_process() {
   local file=$pids/$1.pid pid left=160
   [ -f "$file" ] || return 0
   pid=$(cat "$file")
-  # The id may have gone to somebody else since: what we started names our folder on its command line.
+  # The process ID may have been reused. A server of the benchmark has the work directory on its command line.
   if tr '\0' ' ' <"/proc/$pid/cmdline" 2>/dev/null | grep -qF -- "$BENCH_WORK"; then
     kill "-$2" "$pid" 2>/dev/null || true
     while [ -e "/proc/$pid" ] && [ "$left" -gt 0 ]; do sleep 0.1; left=$((left - 1)); done
@@ -86,7 +86,7 @@ require_ports_free() {
   local port
   for port in "$@"; do
     if (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null; then
-      echo "port $port is taken by another program" >&2
+      echo "port $port is in use by another program" >&2
       exit 1
     fi
   done

@@ -27,7 +27,7 @@ transaction.state.log.replication.factor=3
 transaction.state.log.min.isr=2
 share.coordinator.state.topic.replication.factor=3
 auto.create.topics.enable=false
-# So that the disk lasts: what topics keep is bounded by the driver.
+# The driver limits the size of each topic, so that the disk does not fill up.
 # Segments are deleted promptly, so that the deletion does not slow down another system's run.
 log.retention.check.interval.ms=1000
 log.segment.delete.delay.ms=1000
@@ -60,9 +60,9 @@ case ${1:-} in
     for n in 1 2 3; do start_node $n; done
     for n in 1 2 3; do wait_port "$(port $n)" "$work/logs/$n.log"; done
     ;;
-  stop) for n in 1 2 3; do end "kafka-$n" TERM & done; wait ;;
-  wipe) for n in 1 2 3; do end "kafka-$n" KILL; done; rm -rf "$data" "$work/logs" ;;
-  kill) for n in $(targets "$2"); do end "kafka-$n" KILL; done ;;
+  stop) for n in 1 2 3; do stop_process "kafka-$n" TERM & done; wait ;;
+  wipe) for n in 1 2 3; do stop_process "kafka-$n" KILL; done; rm -rf "$data" "$work/logs" ;;
+  kill) for n in $(targets "$2"); do stop_process "kafka-$n" KILL; done ;;
   restart) for n in $(targets "$2"); do start_node "$n"; done; for n in $(targets "$2"); do wait_port "$(port "$n")" "$work/logs/$n.log"; done ;;
   bench)
     shift

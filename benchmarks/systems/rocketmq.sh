@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Apache RocketMQ 5: one DLedger group of three brokers and a name server.
-# Variants: dledger; proxy (with its gRPC proxy in cluster mode, a process of its own, for the official client).
+# Variants: dledger; proxy (with its gRPC proxy in cluster mode, as a separate process, for the RocketMQ gRPC client).
 # `single COMMAND...` runs a command beside one small 5.3.3 broker, in a network namespace that has only loopback.
 . "$(dirname "$0")/common.sh"
 work=$BENCH_WORK/rocketmq pids=$work/pids data=$work/data
@@ -18,7 +18,7 @@ jvm=(-server -XX:+IgnoreUnrecognizedVMOptions -XX:-UseBiasedLocking -XX:-OmitSta
 start_node() {
   local n=$1
   mkdir -p "$work/conf" "$work/home/$n"
-  # enableBatchPush is off by default and costs a factor of 2 to 4.5; flushDiskType is not looked at in this mode: a timer
+  # enableBatchPush, which is off by default, is 2 to 4.5 times as fast. This mode ignores flushDiskType: a timer
   # flushes every 10 ms, and no client waits for it.
   cat >"$work/conf/$n.conf" <<EOF
 brokerClusterName=RaftCluster
@@ -102,7 +102,7 @@ admin() {
     -cp "$work/lib/*" org.apache.rocketmq.tools.command.MQAdminStartup "$@" -n 127.0.0.1:$namesrv
 }
 
-# Until the group has a leader and the name server knows it.
+# Waits until the group has a leader and the name server knows it.
 wait_master() {
   local left=60
   # A variable and not a pipe: grep -q would end it early, which counts as a failure.
@@ -145,13 +145,13 @@ case ${1:-} in
     shift
     ip link set lo up
     "$0" wipe
-    trap 'for name in $names; do end "$name" KILL; done; rm -rf "$data"' EXIT
+    trap 'for name in $names; do stop_process "$name" KILL; done; rm -rf "$data"' EXIT
     start_single
     NAMESRV_ADDR=127.0.0.1:$namesrv BROKER_ADDR=127.0.0.1:$(port 1) "$@"
     ;;
-  stop) for name in $names; do end "$name" TERM & done; wait ;;
-  wipe) for name in $names; do end "$name" KILL; done; rm -rf "$data" "$work/logs" "$work/home" "$work/conf" "$work/tmp" ;;
-  kill) for n in $(targets "$2"); do end "rocketmq-$n" KILL; done ;;
+  stop) for name in $names; do stop_process "$name" TERM & done; wait ;;
+  wipe) for name in $names; do stop_process "$name" KILL; done; rm -rf "$data" "$work/logs" "$work/home" "$work/conf" "$work/tmp" ;;
+  kill) for n in $(targets "$2"); do stop_process "rocketmq-$n" KILL; done ;;
   restart) for n in $(targets "$2"); do start_node "$n"; done; for n in $(targets "$2"); do wait_port "$(port "$n")" "$work/logs/$n.log"; done ;;
   create-topic)
     type=${4:-normal}

@@ -112,7 +112,7 @@ class MembershipIT {
         ScriptResult unknown = cluster.scriptResult("remove", number);
         assertThat(unknown.exitCode()).isEqualTo(1);
         assertThat(unknown.output())
-                .contains("only the group knows who belongs to it")
+                .contains("the broker group's members cannot be read")
                 .contains("cluster.sh start");
 
         ScriptResult started = cluster.scriptResult("start");

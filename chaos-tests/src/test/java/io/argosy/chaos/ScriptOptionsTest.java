@@ -19,7 +19,7 @@ class ScriptOptionsTest {
             chaos.sh --scenario S18       | --scenario takes S1 to S17, not 'S18'
             chaos.sh --unread 100         | --unread is for --scenario S15
             chaos.sh --max-gap 1000       | --max-gap is for --scenario S15
-            chaos.sh --table              | --table needs folders of runs
+            chaos.sh --table              | --table needs the directories of runs
             chaos.sh --minutes -1         | --minutes takes a number from 0 to 10000, not '-1'
             catchup.sh --mib x            | --mib takes a number from 1 to 1000000, not 'x'
             catchup.sh --mib 99999999999  | --mib takes a number from 1 to 1000000, not '99999999999'

@@ -117,7 +117,7 @@ public final class GroupsRun implements Callable<Integer> {
                     seed,
                     rate);
             first.start();
-            second.script("start", "--nodes", "1", "--group", NAMES.get(1), "--beside", folder.toString());
+            second.script("start", "--nodes", "1", "--group", NAMES.get(1), "--join", folder.toString());
             first.argosy("topic", "create", MixedClientWorkload.TOPIC, "--queues", "8", "--groups", "2");
             return report(run(List.of(first, second), folder), folder) ? 0 : 1;
         }
