@@ -18,5 +18,5 @@ if [ ! -f tools/cli/target/argosy-cli/built ]; then
 fi
 example=$programs/$1.java
 shift
-exec "$(java_of_a_jdk)" -XX:TieredStopAtLevel=1 -Dlogback.configurationFile=io/argosy/cli/logback.xml \
+exec "$(jdk_java)" -XX:TieredStopAtLevel=1 -Dlogback.configurationFile=io/argosy/cli/logback.xml \
   -cp 'tools/cli/target/argosy-cli/lib/*' "$example" "$@"

@@ -40,24 +40,24 @@ while [ $# -gt 0 ]; do
     --dir) need "$1" "a directory" "${2:-}"; dir=$(absolute "$2"); shift 2 ;;
     --backup-dir) need "$1" "a directory" "${2:-}"; backup_parent=$(absolute "$2"); shift 2 ;;
     --base-port) need_base_port "$1" "${2:-}"; base_port=$2; shift 2 ;;
-    --parts) need "$1" "names with commas" "${2:-}"; parts=$2; shift 2 ;;
+    --parts) need "$1" "comma-separated names" "${2:-}"; parts=$2; shift 2 ;;
     --rate | --rounds) need_number "$1" 1 1000 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
     --replicas) need_number "$1" 1 3 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
     --time-percent) need_number "$1" 1 100 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
     --idle-poll) idle_poll=--idle-poll; shift ;;
     -h | --help) usage; exit 0 ;;
-    *) refuse "unknown option $1" ;;
+    *) reject "unknown option $1" ;;
   esac
 done
 for part in ${parts//,/ }; do
   case $part in
     latency | memory | replay | promotion) ;;
-    *) refuse "--parts takes latency, memory, replay and promotion, not '$part'" ;;
+    *) reject "--parts takes latency, memory, replay and promotion, not '$part'" ;;
   esac
 done
-[ -z "$backup_parent" ] || [ -d "$backup_parent" ] || refuse "--backup-dir: there is no directory $backup_parent"
-[ -z "$idle_poll" ] || command -v chrt >/dev/null || refuse "--idle-poll needs the program chrt from util-linux"
-require_own_folder "$dir"
+[ -z "$backup_parent" ] || [ -d "$backup_parent" ] || reject "--backup-dir: there is no directory $backup_parent"
+[ -z "$idle_poll" ] || command -v chrt >/dev/null || reject "--idle-poll needs the program chrt from util-linux"
+require_own_directory "$dir"
 
 scratch=''
 delete_clusters() {

@@ -52,6 +52,6 @@ run_logged() {
 run_benchmark() {
   echo "made by $ARGOSY_CALLER, which deletes its clusters" >"$dir/own-cluster"
   echo "commit $commit, $(date -u +%FT%TZ), $(nproc) cores, options: $1" | tee -a "$dir/results.txt"
-  run_logged "$dir/results.txt" "$(java_of_a_jdk)" -XX:+UseParallelGC -Xms1g -Xmx1g -XX:-UsePerfData \
+  run_logged "$dir/results.txt" "$(jdk_java)" -XX:+UseParallelGC -Xms1g -Xmx1g -XX:-UsePerfData \
     -cp "tools/cli/target/argosy-cli/lib/*" io.argosy.benchmarks.BenchMain "${@:2}" --dir "$dir"
 }

@@ -55,12 +55,12 @@ rows='' against='' only='' report=no durations=()
 while [ $# -gt 0 ]; do
   case $1 in
     --dir) need "$1" "a directory" "${2:-}"; dir=$(absolute "$2"); shift 2 ;;
-    --parts) need "$1" "names with commas" "${2:-}"; parts=$2; shift 2 ;;
+    --parts) need "$1" "comma-separated names" "${2:-}"; parts=$2; shift 2 ;;
     --baseline) need "$1" "a directory" "${2:-}"; baseline=$(absolute "$2"); shift 2 ;;
     --rounds | --runs) need_number "$1" 1 1000000 "${2:-}"; rounds=$2; shift 2 ;;
-    --rows) need "$1" "names with commas" "${2:-}"; rows+=,$2 parts=$rows; shift 2 ;;
+    --rows) need "$1" "comma-separated names" "${2:-}"; rows+=,$2 parts=$rows; shift 2 ;;
     --against) need "$1" "kafka, rocketmq or both" "${2:-}"; against+=,$2; shift 2 ;;
-    --configurations | --contestants) need "$1" "names with commas" "${2:-}"; only+=,$2; shift 2 ;;
+    --configurations | --contestants) need "$1" "comma-separated names" "${2:-}"; only+=,$2; shift 2 ;;
     --seconds) need_number "$1" 1 1000000 "${2:-}"; durations+=("$1" "$2"); shift 2 ;;
     --minutes | --warm-up) need_number "$1" 0 1000000 "${2:-}"; durations+=("$1" "$2"); shift 2 ;;
     --list-rows) read_table workloads | awk -F '|' '{ printf "%-22s %s (%s)\n", $1, $5, $4 }'; exit 0 ;;
@@ -69,7 +69,7 @@ while [ $# -gt 0 ]; do
     --no-publish) publish=no; shift ;;
     --publish-only) parts=''; shift ;;
     -h | --help) usage; exit 0 ;;
-    *) refuse "unknown option $1" ;;
+    *) reject "unknown option $1" ;;
   esac
 done
 if [ "$report" = yes ]; then
@@ -91,17 +91,17 @@ for part in ${parts//,/ }; do
         # shellcheck disable=SC2053
         if [[ $name = $part ]]; then options+=(--workloads "$name"); available+=" $names " found=yes; fi
       done < <(read_table workloads)
-      [ $found = yes ] || refuse "there is no part '$part'" ;;
+      [ $found = yes ] || reject "there is no part '$part'" ;;
   esac
 done
 set +f
 [ -n "$available" ] || [ -z "$against$only${durations[*]}" ] ||
-  refuse "--against, --configurations, --warm-up, --seconds and --minutes need an unpublished part"
+  reject "--against, --configurations, --warm-up, --seconds and --minutes need an unpublished part"
 for system in ${against//,/ }; do
-  [ -x "benchmarks/systems/$system.sh" ] || refuse "--against takes kafka and rocketmq, not '$system'"
+  [ -x "benchmarks/systems/$system.sh" ] || reject "--against takes kafka and rocketmq, not '$system'"
 done
 for name in ${only//,/ }; do
-  grep -q "^$name|" <(read_table configurations) || refuse "there is no configuration '$name'"
+  grep -q "^$name|" <(read_table configurations) || reject "there is no configuration '$name'"
 done
 while IFS='|/' read -r name system _; do
   if [[ $available = *" $name "* && ,argosy,machine$against, = *,$system,* && ${only:-,$name}, = *,$name,* ]]; then
@@ -110,7 +110,7 @@ while IFS='|/' read -r name system _; do
   fi
 done < <(read_table configurations)
 [ -z "$baseline" ] || [ -d "$baseline/tools/cli/target/argosy-cli/lib" ] || [ -d "$baseline/cli/target/argosy-cli/lib" ] ||
-  refuse "$baseline is not a built Argosy checkout"
+  reject "$baseline is not a built Argosy checkout"
 [ -z "$baseline" ] || options+=(--baseline "$baseline")
 [ "$publish" = no ] || options+=(--publish)
 
@@ -132,6 +132,6 @@ if ! "${isolated[@]}" true 2>/dev/null; then
   [[ $parts != *remoting* && $systems != *rocketmq* ]] || echo "warning: cannot create a network namespace; RocketMQ will listen on all interfaces" >&2
 fi
 
-run_logged "$dir/bench.log" "${isolated[@]}" "$(java_of_a_jdk)" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx256m \
+run_logged "$dir/bench.log" "${isolated[@]}" "$(jdk_java)" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx256m \
   -cp "tools/cli/target/argosy-cli/lib/*" io.argosy.benchmarks.BenchMain compare --dir "$dir" --commit "$commit" \
   --rounds "$rounds" "${options[@]}" "${durations[@]}"

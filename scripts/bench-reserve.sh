@@ -32,21 +32,21 @@ while [ $# -gt 0 ]; do
   case $1 in
     --dir) need "$1" "a directory" "${2:-}"; dir=$(absolute "$2"); shift 2 ;;
     --base-port) need_base_port "$1" "${2:-}"; base_port=$2; shift 2 ;;
-    --parts) need "$1" "names with commas" "${2:-}"; parts=$2; shift 2 ;;
+    --parts) need "$1" "comma-separated names" "${2:-}"; parts=$2; shift 2 ;;
     --rate | --rounds) need_number "$1" 1 1000 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
     --queues) need_number "$1" 1 65536 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
     --time-percent) need_number "$1" 40 100 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
     -h | --help) usage; exit 0 ;;
-    *) refuse "unknown option $1" ;;
+    *) reject "unknown option $1" ;;
   esac
 done
 for part in ${parts//,/ }; do
   case $part in
     accounting | latency | memory) ;;
-    *) refuse "--parts takes accounting, latency and memory, not '$part'" ;;
+    *) reject "--parts takes accounting, latency and memory, not '$part'" ;;
   esac
 done
-require_own_folder "$dir"
+require_own_directory "$dir"
 
 delete_clusters() {
   wipe_cluster "$dir/primary"

@@ -29,7 +29,7 @@ EOF
 dir=data/catchup base_port=22000 options=()
 while [ $# -gt 0 ]; do
   case $1 in
-    --dir) need "$1" "a folder" "${2:-}"; dir=$(absolute "$2"); shift 2 ;;
+    --dir) need "$1" "a directory" "${2:-}"; dir=$(absolute "$2"); shift 2 ;;
     --base-port) need_base_port "$1" "${2:-}"; base_port=$2; shift 2 ;;
     --mib) need_number "$1" 1 1000000 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
     # The maximum message body size.
@@ -37,7 +37,7 @@ while [ $# -gt 0 ]; do
     --rate) need_number "$1" 1 100000 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
     --trimmed) options+=("$1"); shift ;;
     -h | --help) usage; exit 0 ;;
-    *) refuse "unknown option $1" ;;
+    *) reject "unknown option $1" ;;
   esac
 done
 

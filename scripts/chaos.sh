@@ -56,7 +56,7 @@ base_port=26000 options=() scenario=S2 s15_options=() planted=''
 arguments=("$@")
 while [ $# -gt 0 ]; do
   case $1 in
-    --dir) need "$1" "a folder" "${2:-}"; dir=$(absolute "$2"); shift 2 ;;
+    --dir) need "$1" "a directory" "${2:-}"; dir=$(absolute "$2"); shift 2 ;;
     --base-port) need_base_port "$1" "${2:-}"; base_port=$2; shift 2 ;;
     --scenario)
       need "$1" "a scenario" "${2:-}"
@@ -64,7 +64,7 @@ while [ $# -gt 0 ]; do
         [Ss][1-9] | [Ss]1[0-7]) scenario=S${2#?} ;;
         smoke) scenario=S1 ;;
         mix) scenario=S2 ;;
-        *) refuse "$1 takes S1 to S17, not '$2'" ;;
+        *) reject "$1 takes S1 to S17, not '$2'" ;;
       esac
       shift 2 ;;
     --unread) need_number "$1" 10 2000000 "${2:-}"; s15_options+=("$1" "$2"); shift 2 ;;
@@ -81,14 +81,14 @@ while [ $# -gt 0 ]; do
       exec "$scripts/lossy.sh" "$scripts/chaos.sh" "${arguments[@]}" ;;
     --table)
       shift
-      [ $# -gt 0 ] || refuse "--table needs the directories of runs"
+      [ $# -gt 0 ] || reject "--table needs the directories of runs"
       files=()
       for each in "$@"; do files+=("$(absolute "$each")/result.json"); done
       find_chaos_classes
       "$java" -cp "$chaos_classes" io.argosy.chaos.run.ResultTable "${files[@]}"
       exit 0 ;;
     -h | --help) usage; exit 0 ;;
-    *) refuse "unknown option $1" ;;
+    *) reject "unknown option $1" ;;
   esac
 done
 
@@ -97,14 +97,14 @@ if [ "$scenario" = S15 ] && [ -z "$planted" ]; then
   run_on_own_cluster "$dir" "$base_port" groups.GroupsRun ${options[@]+"${options[@]}"}
   exit
 fi
-[ ${#s15_options[@]} = 0 ] || refuse "${s15_options[0]} is for --scenario S15"
+[ ${#s15_options[@]} = 0 ] || reject "${s15_options[0]} is for --scenario S15"
 if [ "$scenario" = S16 ] && [ -z "$planted" ]; then
-  [ -d chaos-tests ] || refuse "S16 needs the RocketMQ gRPC client, which only the source tree has"
+  [ -d chaos-tests ] || reject "S16 needs the RocketMQ gRPC client, which only the source tree has"
   run_on_own_cluster "$dir" "$base_port" restore.RestoreRun ${options[@]+"${options[@]}"}
   exit
 fi
 if [ "$scenario" = S17 ] && [ -z "$planted" ]; then
-  [ -d chaos-tests ] || refuse "S17 needs the RocketMQ clients, which only the source tree has"
+  [ -d chaos-tests ] || reject "S17 needs the RocketMQ clients, which only the source tree has"
   run_on_own_cluster "$dir" "$base_port" flood.FloodRun ${options[@]+"${options[@]}"}
   exit
 fi

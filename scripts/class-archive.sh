@@ -74,7 +74,7 @@ train() {
 archive_classes() {
   local flags_for=archive
   # Profiles are collected only if the optimizing compiler is enabled.
-  ! keeps_profiles || flags_for=dev
+  ! archive_has_profiles || flags_for=dev
   rm -rf "$work/data"
   : >"$work/log"
   # shellcheck disable=SC2046
@@ -85,7 +85,7 @@ archive_classes() {
   local client=(env ARGOSY_ENDPOINTS="127.0.0.1:$1" ARGOSY_SECRET_FILE="$work/data/cluster.secret" "$here/argosy")
   "${client[@]}" produce archive -m "a message" >>"$work/log" 2>&1 || return 1
   "${client[@]}" consume archive --group archive --count 1 --timeout 20s >>"$work/log" 2>&1 || return 1
-  ! keeps_profiles || train "${client[@]}" >>"$work/log" 2>&1 || return 1
+  ! archive_has_profiles || train "${client[@]}" >>"$work/log" 2>&1 || return 1
   kill "$process"
   retry_for 120 has_ended || return 1
   local code=0

@@ -38,11 +38,11 @@ while [ $# -gt 0 ]; do
     --dir) need "$1" "a directory" "${2:-}"; dir=$(absolute "$2"); shift 2 ;;
     --base-port) need_base_port "$1" "${2:-}"; base_port=$2; shift 2 ;;
     --load)
-      [[ ${2:-} =~ ^(burst|namesrv|failover)$ ]] || refuse "$1 takes burst, namesrv or failover, not '${2:-}'"
+      [[ ${2:-} =~ ^(burst|namesrv|failover)$ ]] || reject "$1 takes burst, namesrv or failover, not '${2:-}'"
       options+=("$1" "$2"); shift 2 ;;
     --clients | --rounds | --seconds) need_number "$1" 1 50000 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
     -h | --help) usage; exit 0 ;;
-    *) refuse "unknown option $1" ;;
+    *) reject "unknown option $1" ;;
   esac
 done
 

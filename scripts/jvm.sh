@@ -22,7 +22,7 @@ find_java() {
 }
 
 # Makes the files that a server creates inaccessible to other users.
-close_files() {
+restrict_umask() {
   umask "$(printf %o $(($(umask) | 027)))"
 }
 
@@ -45,7 +45,7 @@ find_memory() {
   done <"${1:-}/proc/self/cgroup"
 }
 
-# lower_memory FOLDER FILE GROUP: lowers memory_mib to the limit of the cgroup or of one of its ancestors.
+# lower_memory DIR FILE GROUP: lowers memory_mib to the limit of the cgroup or of one of its ancestors.
 lower_memory() {
   group=${3%/}
   while :; do
@@ -94,7 +94,7 @@ jvm_flags() {
   [ "$java_major" -lt 24 ] || echo "--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow"
   # An unusable class archive is harmless, so its warnings must not appear on standard output.
   echo "-Xlog:cds=off -Xlog:cds+dynamic=off"
-  ! keeps_profiles || echo "-Xlog:aot=off"
+  ! archive_has_profiles || echo "-Xlog:aot=off"
   # Java 25 and 26 store machine code in the archive and run it without checking the CPU (JDK-8388703), so an archive
   # from another machine can crash the JVM. Other versions, and early-access builds of 25, may not know the flag.
   case $java_build in
@@ -103,7 +103,7 @@ jvm_flags() {
   esac
 }
 
-# class_archive FOLDER, after find_java: prints the flag for the class archive in FOLDER if it matches this JVM build. An
+# class_archive DIR, after find_java: prints the flag for the class archive in DIR if it matches this JVM build. An
 # archive from another build would also disable the JVM's default archive.
 class_archive() {
   # Java 25 does not start with conflicting archive options.
@@ -111,21 +111,21 @@ class_archive() {
     *-Xshare* | *SharedArchiveFile* | *ArchiveClassesAtExit* | *-XX:AOT*) return 0 ;;
   esac
   if [ -f "$1/classes.jsa" ] && grep -qF "(build $java_build)" "$1/classes.made-by" 2>/dev/null; then
-    if keeps_profiles; then echo "-XX:AOTCache=$1/classes.jsa"; else echo "-XX:SharedArchiveFile=$1/classes.jsa"; fi
+    if archive_has_profiles; then echo "-XX:AOTCache=$1/classes.jsa"; else echo "-XX:SharedArchiveFile=$1/classes.jsa"; fi
   fi
 }
 
 # new_class_archive FILE, after find_java: prints the flag that makes the JVM write an archive at exit.
 new_class_archive() {
-  if keeps_profiles; then echo "-XX:AOTCacheOutput=$1"; else echo "-XX:ArchiveClassesAtExit=$1"; fi
+  if archive_has_profiles; then echo "-XX:AOTCacheOutput=$1"; else echo "-XX:ArchiveClassesAtExit=$1"; fi
 }
 
 # From Java 25 on, an archive also holds the profiles of hot methods, so they are compiled immediately.
-keeps_profiles() { [ "$java_major" -ge 25 ]; }
+archive_has_profiles() { [ "$java_major" -ge 25 ]; }
 
 # Forces UTF-8, even if the locale has another encoding or is not installed. The JVM decodes arguments and file names in the
 # locale's encoding and loses other characters. Sets locale_charset to the encoding of the user's locale.
-speak_utf8() {
+use_utf8_locale() {
   locale_charset=$(locale charmap 2>/dev/null)
   [ "$locale_charset" != UTF-8 ] || return 0
   LC_ALL=$(locale -a 2>/dev/null | sed -n '/[Uu][Tt][Ff]-\{0,1\}8$/{p;q;}')

@@ -35,17 +35,17 @@ EOF
 dir=data/loads base_port=22000 options=()
 while [ $# -gt 0 ]; do
   case $1 in
-    --dir) need "$1" "a folder" "${2:-}"; dir=$(absolute "$2"); shift 2 ;;
+    --dir) need "$1" "a directory" "${2:-}"; dir=$(absolute "$2"); shift 2 ;;
     --base-port) need_base_port "$1" "${2:-}"; base_port=$2; shift 2 ;;
     --load)
       need "$1" "the name of a load" "${2:-}"
       case $2 in
         redrive | orphans | ordered | filters | questions | timers | subscriptions | held) options+=("$1" "$2"); shift 2 ;;
-        *) refuse "$1 takes redrive, orphans, ordered, filters, questions, timers, subscriptions or held, not '$2'" ;;
+        *) reject "$1 takes redrive, orphans, ordered, filters, questions, timers, subscriptions or held, not '$2'" ;;
       esac ;;
     --minutes) need_number "$1" 1 1000 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
     -h | --help) usage; exit 0 ;;
-    *) refuse "unknown option $1" ;;
+    *) reject "unknown option $1" ;;
   esac
 done
 

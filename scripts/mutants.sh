@@ -45,5 +45,5 @@ ensure_toolchain
 . scripts/simulator.sh
 build_simulator raft
 
-exec "$(java_of_a_jdk)" -XX:+UseSerialGC -Xmx1g -Xmn500m -Dlogback.configurationFile=logback-simulate.xml \
+exec "$(jdk_java)" -XX:+UseSerialGC -Xmx1g -Xmn500m -Dlogback.configurationFile=logback-simulate.xml \
   -cp "$(simulator_classpath raft)" io.argosy.raft.mutants.MutantRun "${args[@]}"

@@ -12,24 +12,24 @@ export ARGOSY_CALLER="${ARGOSY_CALLER:-scripts/${0##*/}}"
 # Resolves a path against the caller's working directory.
 absolute() { case $1 in /*) echo "$1" ;; *) echo "$caller/$1" ;; esac; }
 
-refuse() { echo "$1; see $ARGOSY_CALLER --help" >&2; exit 2; }
+reject() { echo "$1; see $ARGOSY_CALLER --help" >&2; exit 2; }
 
 # need OPTION WHAT [VALUE]: fails if the option's value is missing or is the next option.
-need() { [[ -n ${3:-} && $3 != --* ]] || refuse "$1 needs $2"; }
+need() { [[ -n ${3:-} && $3 != --* ]] || reject "$1 needs $2"; }
 
 # need_number OPTION MIN MAX [VALUE]
 need_number() {
   need "$1" "a number from $2 to $3" "${4:-}"
   # At most nine digits, so that the value cannot overflow the shell's arithmetic.
   [[ $4 =~ ^(0|[1-9][0-9]{0,8})$ ]] && [ "$4" -ge "$2" ] && [ "$4" -le "$3" ] ||
-    refuse "$1 takes a number from $2 to $3, not '$4'"
+    reject "$1 takes a number from $2 to $3, not '$4'"
 }
 
 need_base_port() { need_number "$1" 1024 65400 "${2:-}"; }
 
-# require_own_folder DIR: ensures that only the data of an earlier run is wiped. A default directory of these scripts may
+# require_own_directory DIR: ensures that only the data of an earlier run is wiped. A default directory of these scripts may
 # still contain the reports of a wiped cluster.
-require_own_folder() {
+require_own_directory() {
   case $1 in data/chaos | data/catchup | data/loads | "$caller/argosy-chaos") [ -f "$1/cluster.env" ] || return 0 ;; esac
   if [ -d "$1" ] && [ -n "$(ls -A "$1")" ] && [ ! -f "$1/own-cluster" ]; then
     echo "$1 contains a cluster or files that this script did not create; they were not touched. Choose another --dir" >&2
@@ -66,7 +66,7 @@ run_on_own_cluster() {
   own_dir=$1 own_base_port=$2
   local main=$3
   shift 3
-  require_own_folder "$own_dir"
+  require_own_directory "$own_dir"
   require_linux "$scripts"
   find_chaos_classes
   wipe_cluster "$own_dir"
@@ -74,7 +74,7 @@ run_on_own_cluster() {
   echo "made by $ARGOSY_CALLER, which wipes it before the next run" >"$own_dir/own-cluster"
   own_process=''
   export ARGOSY_OWN_CLUSTER=1
-  trap end_own_cluster EXIT
+  trap stop_own_cluster EXIT
   trap 'exit 130' INT
   trap 'exit 143' TERM
   # The RocketMQ gRPC client writes its log under the user's home directory.
@@ -87,7 +87,7 @@ run_on_own_cluster() {
   wait "$own_process"
 }
 
-end_own_cluster() {
+stop_own_cluster() {
   trap '' INT TERM
   # Also stop the scripts that the run has started, which would otherwise continue to start servers.
   if [ -n "$own_process" ] && kill -- "-$own_process" 2>/dev/null; then

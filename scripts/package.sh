@@ -63,7 +63,7 @@ platforms=${platforms:-$host_platform}
 . scripts/simulator.sh
 ensure_toolchain
 version=$(sed -n 's:^  <version>\(.*\)</version>.*:\1:p' pom.xml | head -n 1)
-jdk=$(dirname "$(dirname "$(readlink -f "$(java_of_a_jdk)")")")
+jdk=$(dirname "$(dirname "$(readlink -f "$(jdk_java)")")")
 out=$PWD/target/packages
 
 # publish ARTIFACT MODULE SOURCES PACKAGE: publishes MODULE's jar, with the sources of module SOURCES and the Javadoc of PACKAGE.

@@ -21,12 +21,12 @@ EOF
 dir=data base_port='' messages=10000 then_stop=no
 while [ $# -gt 0 ]; do
   case $1 in
-    --dir) need "$1" "a folder" "${2:-}"; dir=$(absolute "$2"); shift 2 ;;
+    --dir) need "$1" "a directory" "${2:-}"; dir=$(absolute "$2"); shift 2 ;;
     --base-port) need_base_port "$1" "${2:-}"; base_port=$2; shift 2 ;;
     --messages) need_number "$1" 1 999999999 "${2:-}"; messages=$2; shift 2 ;;
     --then-stop) then_stop=yes; shift ;;
     -h | --help) usage; exit 0 ;;
-    *) refuse "unknown option $1" ;;
+    *) reject "unknown option $1" ;;
   esac
 done
 
@@ -41,7 +41,7 @@ cluster_options=(--dir "$dir")
 echo "==> starting one name server and three replicas"
 scripts/cluster.sh start "${cluster_options[@]}"
 
-java=$(java_of_a_jdk)
+java=$(jdk_java)
 result=0
 "$java" -XX:+UseSerialGC -Xmx512m -Drocketmq.log.level=WARN -Duser.home="$(cd "$dir" && pwd)" \
   -cp "chaos-tests/target/chaos/lib/*:chaos-tests/target/classes" io.argosy.chaos.Quickstart \

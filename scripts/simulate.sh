@@ -101,7 +101,7 @@ else
   ensure_toolchain
   . scripts/simulator.sh
   build_simulator $module
-  java=$(java_of_a_jdk) classes=$(simulator_classpath $module)
+  java=$(jdk_java) classes=$(simulator_classpath $module)
 fi
 
 exec "$java" -XX:+UseSerialGC -Xmx1g -Xmn500m -Dsim.log=$level -Dsim.state="$state" \

@@ -46,13 +46,13 @@ while [ $# -gt 0 ]; do
     --queues) need_number "$1" 1 65536 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
     --unread) options+=("$1"); shift ;;
     -h | --help) usage; exit 0 ;;
-    *) refuse "unknown option $1" ;;
+    *) reject "unknown option $1" ;;
   esac
 done
 # The path becomes part of the JVM option for the GC logs.
-[[ $dir != *[[:space:]:]* ]] || refuse "--dir must not contain spaces or colons"
+[[ $dir != *[[:space:]:]* ]] || reject "--dir must not contain spaces or colons"
 
-require_own_folder "$dir"
+require_own_directory "$dir"
 require_linux "$scripts"
 if [ ! -d chaos-tests/target/classic-clients/4.9.8 ]; then
   echo "==> building Argosy and downloading the RocketMQ remoting client"

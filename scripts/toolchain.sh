@@ -7,7 +7,7 @@ java_major() {
   echo "${version:-0}"
 }
 
-java_of_a_jdk() {
+jdk_java() {
   if [ -n "${JAVA_HOME:-}" ] && [ -x "$JAVA_HOME/bin/javac" ]; then
     echo "$JAVA_HOME/bin/java"
   elif command -v javac >/dev/null 2>&1; then
@@ -24,7 +24,7 @@ maven_is_recent() {
 
 missing_tools() {
   local java
-  java=$(java_of_a_jdk)
+  java=$(jdk_java)
   if [ -z "$java" ] || [ "$(java_major "$java")" -lt 17 ]; then echo -n "openjdk-17-jdk-headless "; fi
   if ! maven_is_recent; then echo -n "maven "; fi
 }
@@ -43,7 +43,7 @@ available_packages() {
 
 print_outdated_tools() {
   local java
-  java=$(java_of_a_jdk)
+  java=$(jdk_java)
   if [ -n "$java" ] && [ "$(java_major "$java")" -lt 17 ]; then
     echo "Found JDK $(java_major "$java") ($java); 17 or newer is needed: install one and point JAVA_HOME to it." >&2
   fi

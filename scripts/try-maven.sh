@@ -24,7 +24,7 @@ done
 cd "$(dirname "$(readlink -f "$0")")/.."
 . scripts/toolchain.sh
 scripts/package.sh --maven
-own_jdk=$(dirname "$(dirname "$(readlink -f "$(java_of_a_jdk)")")")
+own_jdk=$(dirname "$(dirname "$(readlink -f "$(jdk_java)")")")
 [ $# -gt 0 ] || jdks=("$own_jdk")
 
 work=$(mktemp -d)

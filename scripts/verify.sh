@@ -70,7 +70,7 @@ options=("${defaults[@]}" ${seed:+"-Dargosy.firstSeed=$seed"} ${options[@]+"${op
 ensure_toolchain
 # Like the servers, the tests need a locale in which the JVM can encode every file name.
 . scripts/jvm.sh
-speak_utf8 || true
+use_utf8_locale || true
 logs=target/verify
 mkdir -p "$logs"
 rm -f "$logs"/*.passed
@@ -152,7 +152,7 @@ await() {
 }
 
 report() {
-  "$(java_of_a_jdk)" -XX:TieredStopAtLevel=1 scripts/TestReport.java ${report_options[@]+"${report_options[@]}"} "$@" |
+  "$(jdk_java)" -XX:TieredStopAtLevel=1 scripts/TestReport.java ${report_options[@]+"${report_options[@]}"} "$@" |
     tee "$logs/report.log" || failed+=" report"
 }
 

@@ -23,7 +23,7 @@ class ScriptOptionsTest {
             chaos.sh --minutes -1         | --minutes takes a number from 0 to 10000, not '-1'
             catchup.sh --mib x            | --mib takes a number from 1 to 1000000, not 'x'
             catchup.sh --mib 99999999999  | --mib takes a number from 1 to 1000000, not '99999999999'
-            catchup.sh --dir --trimmed    | --dir needs a folder
+            catchup.sh --dir --trimmed    | --dir needs a directory
             catchup.sh --base-port 80     | --base-port takes a number from 1024 to 65400, not '80'
             catchup.sh --mob 1            | unknown option --mob
             loads.sh --minutes 0          | --minutes takes a number from 1 to 1000, not '0'
