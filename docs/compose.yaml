@@ -18,7 +18,8 @@ x-broker: &broker
 
 x-settings: &settings
   ARGOSY_SECRET_FILE: /run/secrets/cluster.secret
-  ARGOSY_DATA_FOLDER: /var/lib/argosy/data
+  ARGOSY_DATA_DIR: /var/lib/argosy/data
+  ARGOSY_DATA_FOLDER: /var/lib/argosy/data    # for a rollback: older images ignore ARGOSY_DATA_DIR
   ARGOSY_NAMESRV: 127.0.0.1:8082
   ARGOSY_CLIENT_HOST: ${ARGOSY_LISTEN:-127.0.0.1}
   # ARGOSY_CLIENT_OPEN_TO: this-machine    # with 0.0.0.0: clients on other machines need a user

@@ -31,7 +31,7 @@ case ${1:-} in
     [ "${4:-}" != fifo ] || type=fifo
     "$home/scripts/argosy" topic create "$2" --queues "$3" --type "$type" >/dev/null
     ;;
-  delete-topic) "$home/scripts/argosy" topic delete "$2" --for-good --yes >/dev/null ;;
+  delete-topic) "$home/scripts/argosy" topic delete "$2" --permanent --yes >/dev/null ;;
   leader) cluster leader ;;
   bench)
     shift

@@ -449,7 +449,7 @@ tests:
         eval_time: 30m
         exp_alerts:
           - exp_labels: {job: argosy, group: billing, topic: orders, severity: warning}
-            exp_annotations: {summary: "All messages that consumer group billing receives from orders fail, so it is backing off. Nothing is lost within the retention period; see argosy topic alter --retention. For poison messages, see argosy dlq move and argosy group alter --if-all-fail go-on"}
+            exp_annotations: {summary: "All messages that consumer group billing receives from orders fail, so it is backing off. Nothing is lost within the retention period; see argosy topic alter --retention. For poison messages, see argosy dlq move and argosy group alter --if-all-fail continue"}
       - alertname: ArgosyConsumerGroupLags
         eval_time: 30m
         exp_alerts: []

@@ -214,7 +214,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "All messages that consumer group {{ $labels.group }} receives from {{ $labels.topic }} fail, so it is backing off. Nothing is lost within the retention period; see argosy topic alter --retention. For poison messages, see argosy dlq move and argosy group alter --if-all-fail go-on"
+          summary: "All messages that consumer group {{ $labels.group }} receives from {{ $labels.topic }} fail, so it is backing off. Nothing is lost within the retention period; see argosy topic alter --retention. For poison messages, see argosy dlq move and argosy group alter --if-all-fail continue"
       - alert: ArgosyRetriesPending
         # Messages that fail on remoting consumers do not count as lag. The threshold is the average wait for a retry, in
         # seconds: a first retry waits 10 seconds, so messages that fail only once do not reach it.

@@ -56,12 +56,13 @@ A broker group with an external address also has "external": the host and port o
 
   {{- $ports := dict "client" 10911 "peer" 10912 "admin" 10913 "ops" 10914 }}
   {{- $advertised := get (dict "pods" "" "shared" (printf "%s.%s.svc:10911" $name $.Release.Namespace)) $w.address }}
+  {{- /* Older images know dataDir only by its former name, dataFolder. */}}
   {{- $managed := dict
         "group" $group
         "hosts" $hosts
         "self" "" "replica" "" "replicas" ""
         "bootstrap.at" ($w.bootstrapAt | default "")
-        "dataFolder" "/var/lib/argosy/data"
+        "dataFolder" "/var/lib/argosy/data" "dataDir" ""
         "namesrv" (include "argosy.namesrvAddresses" (dict "root" $ "port" 8082))
         "advertisedClientAddress" (empty $external | ternary $advertised $w.address) }}
   {{- $config := include "argosy.config" (dict "root" $ "ports" $ports "managed" $managed "layers" (list $.Values.broker.config $values.config)) | fromJson }}

@@ -105,7 +105,7 @@ final class ArgosyDriver implements Driver {
         ArgosyClient.Builder builder =
                 ArgosyClient.builder().endpoints(setup.endpoints()).tls(isOn(setup, "tls"));
         if (isOn(setup, "tlsInsecure")) {
-            builder.tlsToAnybody();
+            builder.tlsInsecure();
         }
         file(setup, "tlsAuthority").ifPresent(builder::trustedCertificates);
         certificate(setup).ifPresent(files -> builder.certificate(files.certificateChain(), files.key()));

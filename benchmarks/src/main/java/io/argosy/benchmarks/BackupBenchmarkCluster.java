@@ -133,7 +133,7 @@ final class BackupBenchmarkCluster implements AutoCloseable {
                             "hosts: [" + standbyAddress(1, 0) + ", " + standbyAddress(2, 0) + ", "
                                     + standbyAddress(3, 0) + "]",
                             "self: " + replica,
-                            "dataFolder: " + quoted(standby.resolve("broker-" + replica)),
+                            "dataDir: " + quoted(standby.resolve("broker-" + replica)),
                             "secretFile: " + quoted(primary.secretFile()),
                             "namesrv: 127.0.0.1:" + (setup.basePort + 1),
                             "raft: {maxBytes: " + logSize + "}",

@@ -80,7 +80,7 @@ final class ProducerBenchmark {
         result.with("messagesPerFsync", messages / fsyncs);
         if (folder.isPresent()) {
             int batchBytes = (int) Math.min(DiskWriteBenchmark.BATCH_BYTES_MAX, Math.max(1, bytes / fsyncs));
-            bed.printProgress("what the disk can do: three writers, %,d bytes and an fsync at a time", batchBytes);
+            bed.printProgress("raw disk throughput: three writers, %,d bytes and an fsync at a time", batchBytes);
             DiskWriteBenchmark.DiskResult limit = DiskWriteBenchmark.measure(folder.get(), batchBytes);
             result.with("diskLimitBatchBytes", batchBytes);
             result.with("diskLimitMegabytesPerSecond", limit.writerBytesPerSecond() / 1e6);

@@ -112,7 +112,7 @@ record ReservePoolBenchmark(Path work, int basePort, double scale) {
                     if (round > 0) {
                         results.add(samples);
                     }
-                    cluster.argosy("topic", "delete", topic, "--for-good", "--yes");
+                    cluster.argosy("topic", "delete", topic, "--permanent", "--yes");
                     ScriptedCluster.await("an empty pool", () -> savedBytes(cluster) == 0);
                 }
             }

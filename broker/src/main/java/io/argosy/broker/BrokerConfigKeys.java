@@ -77,10 +77,11 @@ final class BrokerConfigKeys {
             "Address that clients are given for this replica instead of its client address in replicas. With"
                     + " hosts, it applies to every replica, and {slot} stands for the replica's position in hosts");
     static final ConfigKey<Path> DATA_FOLDER = ConfigKey.of(
-            "dataFolder",
-            ConfigValueType.path(),
-            Path.of("data/broker"),
-            "Data directory for the log and the state store. Only one process can use it");
+                    "dataDir",
+                    ConfigValueType.path(),
+                    Path.of("data/broker"),
+                    "Data directory for the log and the state store. Only one process can use it")
+            .formerly("dataFolder");
     static final ConfigKey<List<HostPort>> NAMESRV = ConfigKey.of(
             "namesrv",
             ConfigValueType.listOf(ConfigValueType.hostPort()),
@@ -236,11 +237,12 @@ final class BrokerConfigKeys {
             BrokerConfig.Memory.DEFAULT.stateBytes(),
             "Native memory for the state store: block cache and write buffers");
     static final ConfigKey<Long> MEMORY_HELD_CALLS = ConfigKey.of(
-            "memory.heldCallsBytes",
-            ConfigValueType.bytes(MIB, 4 * GIB),
-            BrokerConfig.Memory.DEFAULT.heldCallsBytes(),
-            "Memory for requests that wait while there is no leader. Above it, requests are rejected with"
-                    + " a retryable error");
+                    "memory.pendingRequestBytes",
+                    ConfigValueType.bytes(MIB, 4 * GIB),
+                    BrokerConfig.Memory.DEFAULT.heldCallsBytes(),
+                    "Memory for requests that wait while there is no leader. Above it, requests are rejected with"
+                            + " a retryable error")
+            .formerly("memory.heldCallsBytes");
 
     static final ConfigKey<Duration> REGISTRATION_HEARTBEAT = ConfigKey.of(
             "registration.heartbeat",

@@ -109,7 +109,8 @@ final class BrokerListenerWiring {
             }
         });
         otherGroups = lifecycle.add(
-                "links to other groups", new BrokerGroupConnections(replica.otherGroups::groups, ground.prover));
+                "connections to other broker groups",
+                new BrokerGroupConnections(replica.otherGroups::groups, ground.prover));
         newerSettings = new TopicAndGroupSettingsSync(
                 new SettingsSynchronizer(topics, state.progress()),
                 () -> leadership.view().self() && state.features().isOn(Feature.SPREAD),

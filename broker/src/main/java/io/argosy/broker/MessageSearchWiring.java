@@ -30,7 +30,7 @@ final class MessageSearchWiring implements AdminDependencies.MessageLookup {
         ReplicatedState state = replica.state;
         node = replica.node;
         LogIndexer index = lifecycle.add(
-                "index for searches",
+                "search index",
                 LogIndexer.start(
                         node,
                         replica.messageLog,

@@ -41,7 +41,7 @@ record ReplicaReadiness(
             return Optional.of("the store is empty and belongs to no group: " + nextStep(now.self()));
         }
         if (now.nonMember()) {
-            return Optional.of("this replica is no voter of its group: it is waiting to be added");
+            return Optional.of("this replica is not a voter of its group: it is waiting to be added");
         }
         if (now.leader().isEmpty()) {
             return Optional.of("no leader is known, term " + now.term()

@@ -81,7 +81,7 @@ final class AtomicSendClusterTest {
                 for (ReceivedMessage order : consumer.receive(8, HELD)) {
                     String number = new String(order.body(), UTF_8);
                     try {
-                        producer.together()
+                        producer.atomicSend()
                                 .acknowledge("billing", order)
                                 .add(message("bills", number))
                                 .add(message("parcels", number))

@@ -222,6 +222,24 @@ final class BrokerConfigTest {
         }
     }
 
+    @Test
+    void formerKeyNamesGiveTheSameConfiguration() {
+        String yaml = MINIMAL + "peer: {tlsCertificate: c, tlsKey: k}";
+
+        assertThat(config(
+                        yaml,
+                        "dataFolder=d",
+                        "client.classic=false",
+                        "peer.tlsAuthority=ca",
+                        "memory.heldCallsBytes=2MiB"))
+                .isEqualTo(config(
+                        yaml,
+                        "dataDir=d",
+                        "client.remoting=false",
+                        "peer.tlsCa=ca",
+                        "memory.pendingRequestBytes=2MiB"));
+    }
+
     private static BrokerConfig config(String yaml, String... flags) {
         return BrokerConfigKeys.configOf(
                 new ConfigSources(Optional.of(YamlFile.parse("broker.yaml", yaml)), Map.of(), List.of(flags))

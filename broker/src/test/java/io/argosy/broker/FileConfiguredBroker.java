@@ -74,7 +74,7 @@ final class FileConfiguredBroker implements AutoCloseable {
     void write(String... keys) throws IOException {
         List<String> lines = new ArrayList<>(List.of(
                 "replica: 1",
-                "dataFolder: " + folder.resolve("data"),
+                "dataDir: " + folder.resolve("data"),
                 "secretFile: " + folder.resolve("secret"),
                 "namesrv: " + namesrv.registrationAddress(),
                 "replicas: 1.client=" + addresses.client() + ",1.peer=" + addresses.peer() + ",1.admin="

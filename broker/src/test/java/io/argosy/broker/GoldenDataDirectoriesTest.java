@@ -407,7 +407,7 @@ final class GoldenDataDirectoriesTest {
     private static ArgosyClient client(LocalCluster cluster) {
         return cluster.clientBuilder()
                 .accessKey(GoldenFeatures.USER, GoldenFeatures.SECRET)
-                .tlsToAnybody()
+                .tlsInsecure()
                 .build();
     }
 

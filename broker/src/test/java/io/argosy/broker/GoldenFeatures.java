@@ -256,7 +256,7 @@ final class GoldenFeatures {
     private static void together(ArgosyClient client, Producer producer) {
         try (SimpleConsumer cashiers =
                 client.simpleConsumer("cashiers").subscribe("payments").build()) {
-            producer.together()
+            producer.atomicSend()
                     .add(message("receipts", "a receipt"))
                     .add(message("ledger", "an entry"))
                     .acknowledge("cashiers", receive(cashiers, 1).get(0))

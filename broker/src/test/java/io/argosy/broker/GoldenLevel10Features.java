@@ -147,7 +147,7 @@ final class GoldenLevel10Features {
         CountDownLatch failures = new CountDownLatch(2);
         PushConsumer inspector = client.pushConsumer("inspectors")
                 .subscribe("faulty")
-                .tellFailures(true)
+                .reportFailures(true)
                 .listener(message -> {
                     failures.countDown();
                     throw new IllegalStateException("the part is cracked");

@@ -194,7 +194,7 @@ final class HostListClusterTest {
     private ResolvedConfig config(String directory, List<String> members, String... others) {
         ElectionTiming timing = ElectionTiming.relaxed(3);
         List<String> flags = new ArrayList<>(List.of(
-                "dataFolder=" + folder.resolve(directory),
+                "dataDir=" + folder.resolve(directory),
                 "secretFile=" + folder.resolve("secret"),
                 "raft.segmentSize=2MiB",
                 "raft.electionMin=" + timing.electionMin().toMillis() + "ms",

@@ -10,7 +10,7 @@ import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.QueueRef;
-import io.argosy.client.QueuesChanged;
+import io.argosy.client.RebalanceListener;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.proto.v1.CallsGrpc;
 import io.argosy.proto.v1.ShareQueuesRequest;
@@ -51,7 +51,7 @@ final class SharedQueuesClusterTest {
     private final List<String> sent = new CopyOnWriteArrayList<>();
 
     /** Polls on a thread of its own until it is closed. */
-    private final class Member implements QueuesChanged, AutoCloseable {
+    private final class Member implements RebalanceListener, AutoCloseable {
 
         private final String name;
         private final PullConsumer consumer;
@@ -61,7 +61,7 @@ final class SharedQueuesClusterTest {
 
         Member(ArgosyClient client, String name) {
             this.name = name;
-            this.consumer = client.pullConsumer("group").queuesChanged(this).build();
+            this.consumer = client.pullConsumer("group").rebalanceListener(this).build();
             consumer.subscribe(TOPIC);
             this.thread = new Thread(this::run, name);
             thread.start();

@@ -156,25 +156,28 @@ public final class Catchup implements Callable<Integer> {
     }
 
     private void exchange(ProcessCluster cluster) throws Exception {
-        step(cluster, "a moment of load alone", () -> PollingWaiter.pause(SETTLE.toMillis()));
+        step(cluster, "load without faults", () -> PollingWaiter.pause(SETTLE.toMillis()));
         int wiped = cluster.leader().orElseThrow() % REPLICAS + 1;
-        step(cluster, "replica " + wiped + " is killed, wiped and started: a stranger", () -> {
+        step(cluster, "replica " + wiped + " is killed, wiped and restarted as a non-member", () -> {
             cluster.kill(wiped);
             cluster.wipe(wiped);
             cluster.restart(wiped);
             if (!cluster.log(wiped).contains("store is empty and belongs to no group")) {
-                throw new IllegalStateException("replica " + wiped + " does not say that it is a stranger");
+                throw new IllegalStateException("replica " + wiped + " does not report that it is not a member");
             }
         });
-        step(cluster, "replica 4 takes its place", () -> cluster.replace(wiped, 4));
-        step(cluster, "it leads: a voter that is not hollow may", () -> transfer(cluster, 4));
+        step(cluster, "replica 4 replaces it", () -> cluster.replace(wiped, 4));
+        step(cluster, "it becomes the leader, which requires a complete log", () -> transfer(cluster, 4));
         step(cluster, "replica 5 is added", () -> cluster.add(5));
         step(cluster, "replica 6 is added", () -> cluster.add(6));
         int leader = wiped % REPLICAS + 1;
-        step(cluster, "replica " + leader + " leads again", () -> transfer(cluster, leader));
+        step(cluster, "replica " + leader + " is the leader again", () -> transfer(cluster, leader));
         step(cluster, "the leader, replica " + leader + ", is removed", () -> leave(cluster, leader));
         int last = leader % REPLICAS + 1;
-        step(cluster, "replica " + last + " is removed, the last of the three founders", () -> leave(cluster, last));
+        step(
+                cluster,
+                "replica " + last + " is removed, the last of the three original replicas",
+                () -> leave(cluster, last));
     }
 
     private static void transfer(ProcessCluster cluster, int to) {

@@ -20,7 +20,7 @@ public final class PollingWaiter {
      */
     public static void await(String what, Callable<Boolean> condition) {
         if (!waitUntil(LIMIT, condition)) {
-            throw new IllegalStateException("waited " + LIMIT.toSeconds() + " s in vain: " + what);
+            throw new IllegalStateException("waited " + LIMIT.toSeconds() + " s without success: " + what);
         }
     }
 

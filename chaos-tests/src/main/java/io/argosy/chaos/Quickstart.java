@@ -67,9 +67,9 @@ public final class Quickstart implements Callable<Integer> {
         ProcessCluster cluster = new ProcessCluster(home, folder, basePort, 3, Map.of());
         String run = Long.toString(System.currentTimeMillis(), 36);
         RocketMqClientFactory client = new RocketMqClientFactory(cluster.endpoints(), true);
-        int leaderBefore = cluster.leader().orElseThrow(() -> new IllegalStateException("no replica leads"));
+        int leaderBefore = cluster.leader().orElseThrow(() -> new IllegalStateException("there is no leader"));
 
-        say("==> sending %,d messages with the official Java client; replica %d leads", messages, leaderBefore);
+        say("==> sending %,d messages with the RocketMQ gRPC client; replica %d is the leader", messages, leaderBefore);
         long startNanos = System.nanoTime();
         CountDownLatch third = new CountDownLatch(messages / 3);
         AtomicInteger next = new AtomicInteger();
@@ -86,7 +86,7 @@ public final class Quickstart implements Callable<Integer> {
             cluster.kill(leaderBefore);
             say("==> %s replica %d killed with SIGKILL", since(startNanos, killNanos), leaderBefore);
             leaderAfter = awaitNewLeader(cluster, leaderBefore);
-            say("==> %s replica %d leads", since(startNanos, System.nanoTime()), leaderAfter);
+            say("==> %s replica %d is the leader", since(startNanos, System.nanoTime()), leaderAfter);
             senders.shutdown();
             senders.awaitTermination(5, TimeUnit.MINUTES);
             sentNanos = System.nanoTime();
@@ -95,7 +95,7 @@ public final class Quickstart implements Callable<Integer> {
         }
         say("==> %s all sent; restarting replica %d", since(startNanos, sentNanos), leaderBefore);
         cluster.restart(leaderBefore);
-        say("==> %s replica %d runs again; receiving", since(startNanos, System.nanoTime()), leaderBefore);
+        say("==> %s replica %d has restarted; receiving", since(startNanos, System.nanoTime()), leaderBefore);
 
         Set<String> received = receive(client, run);
         long lost =

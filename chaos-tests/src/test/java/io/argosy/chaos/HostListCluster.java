@@ -112,7 +112,7 @@ final class HostListCluster implements AutoCloseable {
                 "broker",
                 "--config=" + brokerFile(),
                 "--self=" + slot,
-                "--dataFolder=" + dataDirectory(slot),
+                "--dataDir=" + dataDirectory(slot),
                 "--namesrv=127.0.0.1:" + (ports.ports().namesrv() + 1),
                 "--peer.host=127.0.0.1",
                 "--admin.host=127.0.0.1",

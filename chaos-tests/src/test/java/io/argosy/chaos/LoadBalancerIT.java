@@ -200,7 +200,7 @@ class LoadBalancerIT {
             Files.createDirectories(cluster.folder());
             for (int id = 1; id <= 3; id++) {
                 List<String> lines = new ArrayList<>(keys.of(cluster, id, address));
-                lines.add("dataFolder: " + cluster.replicaFolder(id));
+                lines.add("dataDir: " + cluster.replicaFolder(id));
                 lines.add("secretFile: " + cluster.folder().resolve("cluster.secret"));
                 lines.add("namesrv: 127.0.0.1:" + (cluster.replicaPort(0) + 1));
                 Files.write(cluster.folder().resolve("broker-" + id + ".yaml"), lines);

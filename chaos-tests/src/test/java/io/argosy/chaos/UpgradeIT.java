@@ -247,7 +247,7 @@ class UpgradeIT {
         try (Shop shop = new Shop(RocketMqClientFactory.of(now.endpoints(), true, TIMEOUT, USER, secret));
                 ArgosyClient client = TestCluster.client(now.endpoints())
                         .accessKey(USER, secret)
-                        .tlsToAnybody()
+                        .tlsInsecure()
                         .build()) {
             Set<String> shipped = startShipping(client);
             Runnable check = () -> {

@@ -46,7 +46,7 @@ public final class ExactlyOnce {
     private static void process(String worker, ReceivedMessage order, Producer producer, PrintStream out) {
         String what = new String(order.body(), UTF_8);
         try {
-            producer.together()
+            producer.atomicSend()
                     .acknowledge("billing", order)
                     .add(Message.of("bills", ("bill for " + what).getBytes(UTF_8)))
                     .add(Message.of("parcels", ("parcel with " + what).getBytes(UTF_8)))

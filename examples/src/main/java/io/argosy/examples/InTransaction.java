@@ -67,7 +67,7 @@ public final class InTransaction {
     private static TransactionDecision check(ReceivedMessage message, Set<String> database, PrintStream out) {
         String id = message.keys().get(0);
         if (database.contains(id)) {
-            out.println("The cluster asks about " + id + ": it was paid.");
+            out.println("Transaction status check for " + id + ": it was paid.");
             return TransactionDecision.COMMIT;
         }
         // The payment is not in the database, but may still be in progress. Roll back only after a minute, because no

@@ -75,7 +75,7 @@ public final class RequestReply {
         String[] factors = new String(question.body(), UTF_8).split(" \\* ", 2);
         int product = Integer.parseInt(factors[0]) * Integer.parseInt(factors[1]);
         return Message.builder("calls", String.valueOf(product).getBytes(UTF_8))
-                .tag(Objects.requireNonNull(question.properties().get("reply-to"), "a question without reply-to"))
+                .tag(Objects.requireNonNull(question.properties().get("reply-to"), "a request without reply-to"))
                 .keys(question.keys().get(0))
                 .build();
     }

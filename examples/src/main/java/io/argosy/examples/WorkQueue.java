@@ -46,7 +46,7 @@ public final class WorkQueue {
     private static ConsumeResult work(String worker, ReceivedMessage message, CountDownLatch open, PrintStream out) {
         String task = new String(message.body(), UTF_8);
         if (task.equals("task 3") && message.deliveryAttempt() == 1) {
-            out.println(worker + " fails at " + task + ". It comes back in a second.");
+            out.println(worker + " fails at " + task + ". It is redelivered in a second.");
             return ConsumeResult.FAILURE; // Throwing an exception has the same effect.
         }
         out.println(worker + " does " + task + ".");

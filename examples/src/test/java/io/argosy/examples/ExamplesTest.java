@@ -122,7 +122,7 @@ final class ExamplesTest {
         List<String> lines = linesOf(InTransaction::run);
 
         assertThat(lines)
-                .contains("The cluster asks about payment-3: it was paid.")
+                .contains("Transaction status check for payment-3: it was paid.")
                 .filteredOn(line -> line.startsWith("Delivered: "))
                 .containsExactly("Delivered: payment-1", "Delivered: payment-3");
         assertThat(stored("payments")).hasSize(2);

@@ -221,7 +221,7 @@ public final class Namesrv implements AutoCloseable {
                 return PeerCredentials.of(
                         secret, config.tls().peerFiles(), config.tls().peers(), random);
             } catch (IOException | GeneralSecurityException e) {
-                throw ServerStartException.badFile("certificate, key and authority for other servers", e);
+                throw ServerStartException.badFile("certificate, key and CA for other servers", e);
             }
         }
 

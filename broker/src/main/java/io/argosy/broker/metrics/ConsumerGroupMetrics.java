@@ -212,7 +212,7 @@ public final class ConsumerGroupMetrics {
         if (leftOut.getAndSet(count) == 0 && count > 0) {
             log.warn(
                     "more than {} pairs of consumer group and topic: metrics cover only the first groups by"
-                            + " name; use 'argosy group describe' for the others told={} omitted={}",
+                            + " name; use 'argosy group describe' for the others reported={} omitted={}",
                     PAIRS_MAX,
                     told,
                     count);

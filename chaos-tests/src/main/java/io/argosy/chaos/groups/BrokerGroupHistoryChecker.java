@@ -224,7 +224,7 @@ final class BrokerGroupHistoryChecker {
                     && fate.first.brokerGroup.equals(drained)
                     && fate.ackedMillis > drainedMillis + ROUTES_MILLIS) {
                 late++;
-                example(each.getKey() + " was stored in " + drained + " long after it began to leave");
+                example(each.getKey() + " was stored in " + drained + " long after its drain began");
             }
         }
         long failed =

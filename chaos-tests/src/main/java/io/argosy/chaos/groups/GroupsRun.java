@@ -113,7 +113,7 @@ public final class GroupsRun implements Callable<Integer> {
             RunDirectoryCleaner.delete(folder.resolve("result.json"));
             out.printf(
                     Locale.ROOT,
-                    "S15, two broker groups: one is killed whole, one is drained and removed%nseed %d, %d messages/s of each client%n",
+                    "S15, two broker groups: one is killed entirely, one is drained and removed%nseed %d, %d messages/s of each client%n",
                     seed,
                     rate);
             first.start();
@@ -128,7 +128,7 @@ public final class GroupsRun implements Callable<Integer> {
         Set<ConsumerType> readers = EnumSet.allOf(ConsumerType.class);
         if (!ClassicProgramCommand.isAvailable(own.home())) {
             readers.remove(ConsumerType.CLASSIC);
-            print("SKIPPED: the classic client, whose libraries scripts/verify.sh fetches");
+            print("SKIPPED: the remoting client, whose libraries scripts/verify.sh fetches");
         }
         BrokerGroupHistoryChecker checker = new BrokerGroupHistoryChecker(readers, gapMillisMax);
         try (ArgosyClient client =
@@ -309,7 +309,7 @@ public final class GroupsRun implements Callable<Integer> {
                         Locale.ROOT, "%-8s %,12d %,7d %,15d%n", name, sender.acked, sender.failed, sender.gapMillis));
         out.printf(
                 Locale.ROOT,
-                "%nstored twice: %d; stored in the drained group too late: %d; broken promises: %s%n",
+                "%nstored twice: %d; stored in the drained group too late: %d; violated guarantees: %s%n",
                 verdict.twice(),
                 verdict.late(),
                 verdict.anomalies().isEmpty() ? "none" : verdict.anomalies());

@@ -151,7 +151,7 @@ final class MixedClientWorkload implements AutoCloseable {
         if (node.isPresent()) {
             ClientProcess old = node.get();
             old.tell("stop");
-            PollingWaiter.await("the Node.js client stops to send", () -> old.stopped);
+            PollingWaiter.await("the Node.js client stops sending", () -> old.stopped);
             old.process.destroyForcibly();
             programs.remove(old);
             node(home);
@@ -201,7 +201,7 @@ final class MixedClientWorkload implements AutoCloseable {
         for (ClientProcess program : programs) {
             program.tell("stop");
         }
-        PollingWaiter.await("clients stop to send", () -> programs.stream().allMatch(program -> program.stopped));
+        PollingWaiter.await("clients stop sending", () -> programs.stream().allMatch(program -> program.stopped));
         for (Thread sender : senders) {
             sender.join();
         }

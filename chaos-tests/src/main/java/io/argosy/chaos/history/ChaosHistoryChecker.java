@@ -193,7 +193,7 @@ public final class ChaosHistoryChecker {
                 deadLetters.add(new DeadLetter(GROUPS[fact.which()], fact.id()));
             }
             case NOTHING, BEGINS, POLLED, COMMITTED, RESUMED, BROKEN ->
-                throw new IllegalArgumentException(fact + " is about no message");
+                throw new IllegalArgumentException(fact + " refers to no message");
         }
     }
 
@@ -294,7 +294,7 @@ public final class ChaosHistoryChecker {
             if (block.ended[i] != 0 && read.newestBegan > block.ended[i]) {
                 report(
                         GuaranteeViolation.DISORDER,
-                        text(id) + " comes after one that was sent once this was there",
+                        text(id) + " follows a message that was sent after it was stored",
                         id);
             }
             read.newestBegan = Math.max(read.newestBegan, block.began[i]);
@@ -343,7 +343,8 @@ public final class ChaosHistoryChecker {
             if (done == 0 || got < done) {
                 anomalies.add(
                         GuaranteeViolation.OVERTAKEN,
-                        text(id) + " came to " + group.title() + " while " + text(before) + " was not done",
+                        text(id) + " was delivered to " + group.title() + " while " + text(before)
+                                + " was unacknowledged",
                         id,
                         got - MessageHistoryTable.BEGIN_MILLIS);
             }
@@ -387,7 +388,7 @@ public final class ChaosHistoryChecker {
                 anomalies.add(
                         GuaranteeViolation.AFTER_ACK,
                         group.title() + " got " + again[number] + " of " + done[number]
-                                + " messages again long after it was done with them",
+                                + " messages again long after it had acknowledged them",
                         -1,
                         0);
             }

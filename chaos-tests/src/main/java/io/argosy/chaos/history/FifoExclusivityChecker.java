@@ -139,7 +139,7 @@ final class FifoExclusivityChecker {
                 if (!mayRedeliver(work, next.fromNanos)) {
                     anomalies.add(
                             GuaranteeViolation.AT_ONCE,
-                            table.text(next.copy.id) + " came to "
+                            table.text(next.copy.id) + " was delivered to "
                                     + ChaosConsumerGroup.values()[next.copy.group].title()
                                     + " in client " + next.copy.client + " while client " + work.copy.client
                                     + " worked on " + table.text(work.copy.id) + ", for "

@@ -45,7 +45,7 @@ final class OffsetCommitChecker {
                 if (resume.offset < committed) {
                     anomalies.add(
                             GuaranteeViolation.BACKWARDS,
-                            ChaosConsumerGroup.values()[line.group].title() + " went on at " + line.place + "@"
+                            ChaosConsumerGroup.values()[line.group].title() + " resumed at " + line.place + "@"
                                     + resume.offset + " and had committed " + committed,
                             -1,
                             millis.applyAsLong(resume.atNanos));

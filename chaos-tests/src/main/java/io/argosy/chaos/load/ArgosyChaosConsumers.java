@@ -6,16 +6,16 @@ import io.argosy.chaos.history.ChaosTopic;
 import io.argosy.chaos.history.HistoryEvent;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
+import io.argosy.client.AtomicSend;
 import io.argosy.client.ConsumeResult;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.PushConsumer;
 import io.argosy.client.QueueRef;
-import io.argosy.client.QueuesChanged;
+import io.argosy.client.RebalanceListener;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SimpleConsumer;
-import io.argosy.client.Together;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -169,7 +169,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
         if (random.nextInt(500) == 0) {
             LockSupport.parkNanos(INVISIBLE.toNanos());
         }
-        Together step = producer.together()
+        AtomicSend step = producer.atomicSend()
                 .acknowledge(ChaosConsumerGroup.PROCESSING.title(), message)
                 .add(Message.of(ChaosConsumerGroup.RESULTS, message.body()));
         try {
@@ -191,7 +191,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
         }
     }
 
-    private final class AssignmentRecorder implements QueuesChanged {
+    private final class AssignmentRecorder implements RebalanceListener {
         private final PullConsumer[] consumer = new PullConsumer[1];
         private long askedNanos;
 
@@ -208,7 +208,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
     private void share() {
         AssignmentRecorder resuming = new AssignmentRecorder();
         try (PullConsumer consumer = client.pullConsumer(ChaosConsumerGroup.SHARED.title())
-                .queuesChanged(resuming)
+                .rebalanceListener(resuming)
                 .build()) {
             resuming.consumer[0] = consumer;
             boolean subscribed = false;

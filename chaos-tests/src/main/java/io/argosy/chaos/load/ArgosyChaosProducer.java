@@ -11,10 +11,10 @@ import io.argosy.chaos.history.ChaosTopic;
 import io.argosy.chaos.history.TestMessageBody;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
+import io.argosy.client.AtomicSend;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.client.SendReceipt;
-import io.argosy.client.Together;
 import io.argosy.client.TransactionDecision;
 import java.time.Instant;
 import java.util.EnumSet;
@@ -100,7 +100,7 @@ final class ArgosyChaosProducer implements ChaosProducer {
 
     @Override
     public CompletableFuture<List<StoredLocation>> together(List<byte[]> bodies) {
-        Together all = producer.together();
+        AtomicSend all = producer.atomicSend();
         bodies.forEach(body -> all.add(Message.of(ChaosTopic.MAIN.title(), body)));
         return all.sendAsync()
                 .thenApply(receipts -> receipts.stream()

@@ -71,7 +71,7 @@ public final class LoadMain implements Callable<Integer> {
      */
     @SuppressWarnings("SystemExitOutsideMain") // All client threads must stop immediately.
     static void fail(Throwable failure) {
-        System.err.println("this client cannot go on: " + failure);
+        System.err.println("this client cannot continue: " + failure);
         for (StackTraceElement frame : failure.getStackTrace()) {
             System.err.println("    " + frame);
         }
@@ -126,7 +126,7 @@ public final class LoadMain implements Callable<Integer> {
                         sender.settle();
                         System.out.println("settled");
                     }
-                    default -> throw new IllegalArgumentException("unknown word " + word);
+                    default -> throw new IllegalArgumentException("unknown command " + word);
                 }
             }
             haltSoon();

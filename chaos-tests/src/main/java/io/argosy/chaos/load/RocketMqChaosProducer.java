@@ -120,7 +120,7 @@ final class RocketMqChaosProducer implements ChaosProducer {
 
     @Override
     public CompletableFuture<List<StoredLocation>> together(List<byte[]> bodies) {
-        throw new UnsupportedOperationException("the official client cannot send together");
+        throw new UnsupportedOperationException("the RocketMQ gRPC client has no atomic send");
     }
 
     /**

@@ -39,7 +39,7 @@ final class BlockedMessageGroupWorkload implements StressWorkload {
                 others += consumer.receive(32, HELD).size();
             }
         }
-        return others + " of " + OTHERS + " messages of other groups came";
+        return others + " of " + OTHERS + " messages of other groups arrived";
     }
 
     private static Message message(String group) {

@@ -37,7 +37,7 @@ final class DeadLetterRedriveWorkload implements StressWorkload {
                         .queueIndex(i)
                         .build());
         int wide = receive(cluster, "reading", "wide", QUEUES, ConsumeResult.SUCCESS);
-        return letters + " letters, " + again + " came back"
+        return letters + " dead-letter messages, " + again + " were redelivered"
                 + (sentBack.exitCode() == 0 ? "" : " (the command ended with " + sentBack.exitCode() + ")") + "; "
                 + wide
                 + " of " + QUEUES + " queues read";

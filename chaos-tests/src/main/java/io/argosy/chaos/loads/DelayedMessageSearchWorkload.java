@@ -35,7 +35,7 @@ final class DelayedMessageSearchWorkload implements StressWorkload {
                 }
             }
         }
-        return QUESTIONS + " questions, the longest took "
+        return QUESTIONS + " queries, the longest took "
                 + Duration.ofNanos(longestNanos).toMillis() + " ms";
     }
 }

@@ -53,7 +53,8 @@ final class FilterConflictWorkload implements StressWorkload {
         } finally {
             threads.shutdownNow();
         }
-        return rare + " of " + GROUPS * MESSAGES / RARE + " rare messages came, and " + all + " to the slow consumers";
+        return rare + " of " + GROUPS * MESSAGES / RARE + " rare messages arrived, and " + all
+                + " to the slow consumers";
     }
 
     private static Void read(

@@ -53,7 +53,7 @@ final class ReplicaProcessMonitor {
     }
 
     static int leader(ProcessCluster cluster) {
-        return cluster.leader().orElseThrow(() -> new IllegalStateException("no replica leads"));
+        return cluster.leader().orElseThrow(() -> new IllegalStateException("there is no leader"));
     }
 
     static int follower(ProcessCluster cluster) {

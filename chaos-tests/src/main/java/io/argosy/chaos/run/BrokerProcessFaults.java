@@ -61,7 +61,7 @@ final class BrokerProcessFaults {
      * leader is the only source of those entries.
      */
     static final ChaosFault SPLIT_BRAIN = new ChaosFault(
-            "one stands still, the leader loses its power, and those two go on without the third", POWER, context -> {
+            "one replica is paused, the leader loses power, and those two continue alone", POWER, context -> {
                 int leader = context.leader();
                 List<Integer> others = context.followers(leader);
                 int behind = others.get(0);

@@ -101,7 +101,7 @@ final class ChaosHtmlReport {
     private void totals() {
         ChaosHistoryChecker.Totals totals = outcome.totals();
         page.append(
-                "<table><tr><th class=n>sent<th class=n>acknowledged<th class=n>failed or taken back<th class=n>unknown"
+                "<table><tr><th class=n>sent<th class=n>acknowledged<th class=n>failed or cancelled<th class=n>unknown"
                         + "<th class=n>delivered<th class=n>again<th class=n>faults<th class=n>new leaders<th class=n>seconds</tr>\n<tr>");
         page.append(cells(totals.sent(), totals.stored(), totals.failed(), totals.unknown(), totals.delivered()));
         page.append(cells(totals.again(), outcome.struck().size(), outcome.failovers(), outcome.seconds()));
@@ -152,10 +152,10 @@ final class ChaosHtmlReport {
                 max, HEIGHT + 14, WIDTH - 4, HEIGHT + 14, seconds);
         page.append("<p>");
         for (ClientLibrary library : libraries()) {
-            String name = library == ClientLibrary.ARGOSY ? "Argosy's client" : "the official client";
+            String name = library == ClientLibrary.ARGOSY ? "Argosy's client" : "the RocketMQ gRPC client";
             page.append("<span style=\"color:" + COLOURS.get(library) + "\">&#9632;</span> " + name + " ");
         }
-        page.append("<span style=\"color:#e8c4c0\">&#9632;</span> a fault goes on</p>\n");
+        page.append("<span style=\"color:#e8c4c0\">&#9632;</span> a fault is active</p>\n");
     }
 
     private void gaps() {

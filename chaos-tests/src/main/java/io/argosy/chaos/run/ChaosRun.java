@@ -98,7 +98,7 @@ public final class ChaosRun implements Callable<Integer> {
         if ((long) seconds * rate > MESSAGES_MAX) {
             out.printf(
                     Locale.ROOT,
-                    "a run keeps something of each message in memory: at %d messages/s it can strike for %d minutes%n",
+                    "a run tracks each message in memory: at %d messages/s it can inject faults for %d minutes%n",
                     rate,
                     MESSAGES_MAX / rate / 60);
             return 2;
@@ -169,7 +169,7 @@ public final class ChaosRun implements Callable<Integer> {
             deleteTraces(folder);
         } else {
             out.println(
-                    "all that clients saw, and the servers' logs, are beside it; the next run in this folder wipes them");
+                    "the client history and the server logs are in the same directory; the next run there deletes them");
         }
     }
 

@@ -119,7 +119,7 @@ final class ChaosRunExecutor {
         if (groups.contains(ChaosConsumerGroup.NODE_ORDERED) && NodeJsScriptRunner.canRun(options.home)) {
             node = Optional.of(NodeJsScriptRunner.install(options.home));
         } else if (groups.removeAll(Set.of(ChaosConsumerGroup.NODE_ORDERED, ChaosConsumerGroup.NODE_SIMPLE))) {
-            out.println("without the official client for Node.js: it needs Node.js, npm and the source tree");
+            out.println("without the RocketMQ gRPC client for Node.js: it needs Node.js, npm and the source tree");
         }
         ChaosClientProcesses.WorkloadConfig work = new ChaosClientProcesses.WorkloadConfig(
                 cluster.endpoints(),
@@ -133,7 +133,7 @@ final class ChaosRunExecutor {
                 scenario.messageGroups(),
                 scenario.hasSlowConsumers());
         if (!work.official()) {
-            out.println("without the official client: only a source tree has it");
+            out.println("without the RocketMQ gRPC client: only a source tree has it");
             groups.removeAll(Set.of(
                     ChaosConsumerGroup.OFFICIAL,
                     ChaosConsumerGroup.OFFICIAL_ORDERED,
@@ -148,7 +148,7 @@ final class ChaosRunExecutor {
                         cluster, members, links, clients, observer, client, new Random(options.seed), groups);
 
                 if (clients.count() == 0) {
-                    throw new IllegalStateException("this scenario needs the official client");
+                    throw new IllegalStateException("this scenario needs the RocketMQ gRPC client");
                 }
                 awaitBegin(client, clients, groups);
                 strike(
@@ -177,7 +177,7 @@ final class ChaosRunExecutor {
             wrong = wrong.or(() -> difference(reading));
         } catch (RuntimeException e) {
             brokenOff = Optional.of(e instanceof IllegalStateException ? String.valueOf(e.getMessage()) : e.toString());
-            out.println("  broken off: " + brokenOff.get());
+            out.println("  aborted: " + brokenOff.get());
         }
         observer.catchUp();
         ChaosHistoryChecker history = observer.history();

@@ -47,17 +47,17 @@ enum ChaosScenario {
     S1("smoke: the leader is killed, frozen and cut off, and all replicas are killed"),
     S2("kills, pauses and partitions, of brokers and clients"),
     S3("losses of power: of the leader, of two and of all machines"),
-    S4("disks that hang, fail, fill up, turn read-only or rot"),
-    S5("replicas come and go while others are dead or stand still, and the log is trimmed"),
-    S6("one replica stands still, the leader loses its power, and those two go on without the third"),
-    S7("transactions and delays while clients stand still and clocks jump"),
+    S4("disks that hang, fail, fill up, turn read-only or corrupt data"),
+    S5("replicas are added and removed while others are down or paused, and the log is trimmed"),
+    S6("one replica is paused, the leader loses power, and those two continue without the third"),
+    S7("transactions and delays while clients are paused and clocks jump"),
     S8("all of S2, and disks, clocks and storms of transfers"),
     S9("releases: up, back, and mixed"),
     S10("the leader dies with entries of its own, and nothing new is sent"),
     S11("how long nothing is acknowledged: kill, pause, partitions, a hung disk, a transfer"),
-    S12("beyond what can be tolerated: the group must refuse, and give no wrong answer"),
+    S12("loss of the majority: the broker group must reject requests, and never respond incorrectly"),
     S13("message groups: consumers work long and die, messages are stuck, leaders die, a clock is wrong"),
-    S14("message groups with official clients alone, Java and Node.js, while leaders are killed");
+    S14("message groups with only RocketMQ gRPC clients, Java and Node.js, while leaders are killed");
 
     /**
      * Broker settings that make log segments small, so that the test soon has sealed (no longer written) segments to
@@ -216,11 +216,13 @@ enum ChaosScenario {
             }
             case S9 -> {
                 ProcessCluster first = earlier.orElseThrow(() -> new IllegalStateException(
-                        "the first release is not at hand: this scenario needs the source tree"));
+                        "the first release is not available: this scenario needs the source tree"));
                 yield List.of(
-                        RaftGroupFaults.rollingRestart("all replicas become today's release, one by one", now),
+                        RaftGroupFaults.rollingRestart(
+                                "all replicas are upgraded to the current release, one by one", now),
                         RaftGroupFaults.killWhileMixed(first),
-                        RaftGroupFaults.rollingRestart("all replicas go back to the first release, one by one", first),
+                        RaftGroupFaults.rollingRestart(
+                                "all replicas are downgraded to the first release, one by one", first),
                         RaftGroupFaults.killWhileMixed(now));
             }
             case S10 -> List.of(CompoundFaults.SILENCE);
@@ -256,7 +258,7 @@ enum ChaosScenario {
      */
     Optional<ChaosFault> last(ProcessCluster now) {
         return this == S9
-                ? Optional.of(RaftGroupFaults.rollingRestart("in the end all replicas are today's release", now))
+                ? Optional.of(RaftGroupFaults.rollingRestart("in the end all replicas run the current release", now))
                 : Optional.empty();
     }
 }

@@ -22,7 +22,7 @@ final class ChaosTextReport {
     void print(ChaosRunResult outcome, Map<Long, List<String>> evidence) {
         ChaosHistoryChecker.Totals totals = outcome.totals();
         printf(
-                "%n  sent %,d: acknowledged %,d, failed or taken back %,d, unknown %,d of which stored %,d%n",
+                "%n  sent %,d: acknowledged %,d, failed or cancelled %,d, unknown %,d of which stored %,d%n",
                 totals.sent(), totals.stored(), totals.failed(), totals.unknown(), totals.unknownButStored());
         printf(
                 "  delivered %,d, %,d of them again; %,d message groups; %,d new leaders%n",
@@ -39,9 +39,9 @@ final class ChaosTextReport {
             printf("  %s: %s%s%n", words(example.kind()), example.what(), around(outcome, example));
             evidence.getOrDefault(example.id(), List.of()).forEach(line -> out.println("      " + line));
         }
-        outcome.brokenOff().ifPresent(why -> out.println("  broken off: " + why));
+        outcome.brokenOff().ifPresent(why -> out.println("  aborted: " + why));
         if (!outcome.official()) {
-            out.println("  the official client took no part: only a source tree has it");
+            out.println("  the RocketMQ gRPC client was not used: only a source tree has it");
         }
         printf(
                 "%n%s: %d faults in %d s, seed %d, %s%n",
@@ -49,7 +49,7 @@ final class ChaosTextReport {
                 outcome.struck().size(),
                 outcome.seconds(),
                 outcome.seed(),
-                outcome.anomalies().isEmpty() ? "no promise broken" : "promises broken");
+                outcome.anomalies().isEmpty() ? "no guarantee violated" : "promises broken");
     }
 
     private void printGaps(ChaosRunResult outcome) {
@@ -89,7 +89,7 @@ final class ChaosTextReport {
                 .reduce((earlier, later) -> later)
                 .map(done -> String.format(
                         Locale.ROOT,
-                        " (%,d ms after the begin of: %s)",
+                        " (%,d ms after the start of: %s)",
                         example.atMillis() - done.beginMillis(),
                         done.strike().name()))
                 .orElse("");

@@ -20,7 +20,7 @@ final class ClientFaults {
      * transactions.
      */
     static final ChaosFault ZOMBIE =
-            new ChaosFault("a client stands still for 16 s, and the leader dies meanwhile", Kind.CLIENT, context -> {
+            new ChaosFault("a client is paused for 16 s, and the leader dies meanwhile", Kind.CLIENT, context -> {
                 context.clients().whilePaused(any(context), () -> {
                     BrokerProcessFaults.KILL_LEADER.action().run(context);
                     PollingWaiter.pause(12_000);

@@ -96,7 +96,7 @@ final class CompoundFaults {
                 context.cluster().script("restart", "all");
             });
 
-    static final ChaosFault MAJORITY_FROZEN = new ChaosFault("both followers stand still", Kind.BEYOND, context -> {
+    static final ChaosFault MAJORITY_FROZEN = new ChaosFault("both followers are paused", Kind.BEYOND, context -> {
         List<Integer> followers = context.followers(context.leader());
         followers.forEach(context.cluster()::pause);
         try {

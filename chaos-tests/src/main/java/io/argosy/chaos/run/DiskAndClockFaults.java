@@ -57,7 +57,7 @@ final class DiskAndClockFaults {
     static final ChaosFault FULL_DISK = new ChaosFault("the leader's disk is full", Kind.DISK, context -> {
         int leader = context.leader();
         Runnable awaitElection = () -> PollingWaiter.await(
-                "another replica leads", () -> !context.cluster().leads(leader));
+                "another replica is the leader", () -> !context.cluster().leads(leader));
         inject(context, leader, FaultKind.FULL, 0, awaitElection);
         context.awaitReady(leader);
     });

@@ -106,7 +106,7 @@ record FaultInjectionContext(
     void requireDeposed(int leader) {
         if (!PollingWaiter.waitUntil(
                 ELECTION, () -> members().stream().anyMatch(replica -> replica != leader && cluster.leads(replica)))) {
-            throw new IneffectiveFaultException("no other replica took the place of replica " + leader);
+            throw new IneffectiveFaultException("no other replica took over from replica " + leader);
         }
     }
 

@@ -42,7 +42,7 @@ final class PoisonMessageFaults {
     private static final Duration RESUME_TIMEOUT = Duration.ofSeconds(60);
 
     static final ChaosFault MOVED =
-            new ChaosFault("an operator moves a message that a consumer never gets done with", Kind.CLIENT, context -> {
+            new ChaosFault("an operator moves a message that a consumer never finishes", Kind.CLIENT, context -> {
                 BlockedGroup line = send(context);
                 try (ConsumerProcess consumer = new ConsumerProcess(context, line, ConsumerType.PUSH, false)) {
                     PollingWaiter.await("the consumer has the message", () -> context.wasDelivered(line.stuck));
@@ -66,12 +66,12 @@ final class PoisonMessageFaults {
             });
 
     static final ChaosFault PUSHED = new ChaosFault(
-            "a message ends each push consumer that works on it",
+            "a message crashes each push consumer that works on it",
             Kind.CLIENT,
             context -> die(context, context.clients().hasOfficial() ? ConsumerType.OFFICIAL : ConsumerType.PUSH));
 
     static final ChaosFault RECEIVED = new ChaosFault(
-            "a message ends each simple consumer that works on it",
+            "a message crashes each simple consumer that works on it",
             Kind.CLIENT,
             context -> die(context, ConsumerType.SIMPLE));
 

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 /** Faults that change the Raft group's membership, leader or broker versions. */
 final class RaftGroupFaults {
 
-    static final ChaosFault TRANSFER = new ChaosFault("leadership is handed over", Kind.TRANSFER, arena -> {
+    static final ChaosFault TRANSFER = new ChaosFault("leadership is transferred", Kind.TRANSFER, arena -> {
         // On a busy machine, the follower chosen as transfer target may win an election before the transfer starts. In
         // that case, retry with another follower.
         PollingWaiter.await("a follower takes over on demand", () -> {
@@ -26,7 +26,7 @@ final class RaftGroupFaults {
     });
 
     static final ChaosFault TRANSFER_STORM =
-            new ChaosFault("leadership is handed over six times", Kind.TRANSFER, arena -> {
+            new ChaosFault("leadership is transferred six times", Kind.TRANSFER, arena -> {
                 for (int i = 0; i < 6; i++) {
                     TRANSFER.action().run(arena);
                 }
@@ -40,7 +40,7 @@ final class RaftGroupFaults {
             });
 
     static final ChaosFault REPLACE_LEADER =
-            new ChaosFault("the leader is replaced while a follower stands still", Kind.MEMBERS, arena -> {
+            new ChaosFault("the leader is replaced while a follower is paused", Kind.MEMBERS, arena -> {
                 int leader = arena.leader();
                 int frozen = arena.followers(leader).get(0);
                 int added = add(arena);

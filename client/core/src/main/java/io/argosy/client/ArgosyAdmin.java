@@ -151,10 +151,17 @@ public final class ArgosyAdmin {
     /**
      * The effect of an offset reset.
      *
-     * @param again the number of messages that the consumer group receives again
+     * @param redelivered the number of messages that the consumer group receives again
      * @param skipped the number of unread messages that the consumer group skips
      */
-    public record Sought(long again, long skipped) {}
+    public record Sought(long redelivered, long skipped) {
+
+        /** @deprecated Use {@link #redelivered}. */
+        @Deprecated
+        public long again() {
+            return redelivered;
+        }
+    }
 
     /**
      * Resets a consumer group's offsets to the oldest retained message. Push and simple consumers can stay connected;

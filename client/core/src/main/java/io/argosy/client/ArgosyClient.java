@@ -299,10 +299,16 @@ public final class ArgosyClient implements AutoCloseable {
          * that a server generates at startup. This allows man-in-the-middle attacks, so use it only in trusted
          * networks.
          */
-        public Builder tlsToAnybody() {
+        public Builder tlsInsecure() {
             anyCertificate = true;
             tls = true;
             return this;
+        }
+
+        /** @deprecated Use {@link #tlsInsecure}. */
+        @Deprecated
+        public Builder tlsToAnybody() {
+            return tlsInsecure();
         }
 
         /**

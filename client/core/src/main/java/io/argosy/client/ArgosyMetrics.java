@@ -22,7 +22,7 @@ import java.util.function.Function;
  * which the application must provide. Thread-safe.
  * <ul>
  *   <li>{@code argosy.client.sends}: a timer, tagged with {@code topic} and {@code outcome}, from the send call until
- *       the message is stored or has failed. Atomic sends ({@link Together}) are not counted.
+ *       the message is stored or has failed. Atomic sends ({@link AtomicSend}) are not counted.
  *   <li>{@code argosy.client.buffered}: the bytes that producers have accepted and the cluster has not acknowledged.
  *   <li>{@code argosy.client.listener}: a timer of listener calls, tagged with {@code group}, {@code topic} and
  *       {@code outcome}.

@@ -24,10 +24,13 @@ public final class GroupOptions {
          * successfully. Meanwhile no message moves to the dead-letter queue.
          */
         WAIT,
+        /** @deprecated Use {@link #CONTINUE}. */
+        @Deprecated
+        GO_ON,
         /**
          * Delivery does not back off. The broker keeps delivering messages and counting their failed attempts as usual.
          */
-        GO_ON
+        CONTINUE
     }
 
     private final ConfigureGroupRequest request;
@@ -85,8 +88,12 @@ public final class GroupOptions {
      * Sets whether the broker slows down delivery while the consumer group fails to process every message, for example
      * because the consumers' database is down.
      */
-    public GroupOptions ifAllFail(IfAllFail what) {
-        String name = what == IfAllFail.DEFAULT ? "UNSPECIFIED" : what.name();
+    public GroupOptions ifAllFail(IfAllFail policy) {
+        String name = switch (policy) {
+            case DEFAULT -> "UNSPECIFIED";
+            case WAIT -> "WAIT";
+            case CONTINUE, GO_ON -> "GO_ON";
+        };
         return new GroupOptions(
                 request.toBuilder().setIfAllFail(io.argosy.proto.v1.IfAllFail.valueOf("IF_ALL_FAIL_" + name)));
     }

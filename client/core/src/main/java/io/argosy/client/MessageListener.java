@@ -9,7 +9,7 @@ public interface MessageListener {
 
     /**
      * Processes one message. A thrown exception or error is logged and counts as {@link ConsumeResult#FAILURE}. Its
-     * class and message are sent to the broker, unless {@link PushConsumer.Builder#tellFailures} disables that.
+     * class and message are sent to the broker, unless {@link PushConsumer.Builder#reportFailures} disables that.
      */
     ConsumeResult consume(ReceivedMessage message) throws Exception;
 }

@@ -77,7 +77,7 @@ public final class Producer implements AutoCloseable {
     private final DelayedAndHalfBatchSender waiting;
     private final OrderedSender ordered;
     private final RecallAndTransactionRpcs calls;
-    private final Together.ProducerContext together;
+    private final AtomicSend.ProducerContext together;
     private final Optional<TransactionCheckRunner> checks;
     private final BrokerSessions sessions;
     private final Map<String, TopicSendBacklogs> topics = new ConcurrentHashMap<>();
@@ -103,7 +103,7 @@ public final class Producer implements AutoCloseable {
         this.ordered = new OrderedSender(origin, ids, client::newProducerId);
         this.waiting = new DelayedAndHalfBatchSender(origin, client::newProducerId, client::newMessageId);
         this.calls = new RecallAndTransactionRpcs(link, identity, options.deliveryTimeout());
-        this.together = new Together.ProducerContext(link, identity, ids, options.deliveryTimeout());
+        this.together = new AtomicSend.ProducerContext(link, identity, ids, options.deliveryTimeout());
         this.checks = checker.map(each -> new TransactionCheckRunner(each, calls));
         this.checkedTopics.addAll(checked);
         this.sessions = new BrokerSessions(link, identity, new SessionOwner());
@@ -180,11 +180,17 @@ public final class Producer implements AutoCloseable {
      * Starts an atomic send, which stores messages in several topics and queues and acknowledges received messages in
      * one step. An atomic send bypasses this producer's buffer and does not wait for earlier sends.
      */
-    public Together together() {
+    public AtomicSend atomicSend() {
         if (closed) {
             throw new ArgosyException.Closed("the producer is closed");
         }
-        return new Together(together);
+        return new AtomicSend(together);
+    }
+
+    /** @deprecated Use {@link #atomicSend}. */
+    @Deprecated
+    public Together together() {
+        return new Together(atomicSend());
     }
 
     /**

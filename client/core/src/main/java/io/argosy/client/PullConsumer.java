@@ -71,9 +71,9 @@ public final class PullConsumer implements AutoCloseable {
                 link,
                 identity,
                 new QueueAssignmentPoller.Member(
-                        identity.clientId(), group, builder.sharing.strategy, new AtomicLong()),
+                        identity.clientId(), group, builder.assignmentStrategy.strategy, new AtomicLong()),
                 offsets,
-                builder.queuesChanged,
+                builder.rebalanceListener,
                 buffer,
                 sessions::ensure);
         this.whole = new AssignedTopicRouteWatcher(link, offsets::next, this::readNew, buffer::end);
@@ -326,7 +326,7 @@ public final class PullConsumer implements AutoCloseable {
      * The strategy that divides a topic's queues among the members of a consumer group. If the members ask for
      * different strategies, {@link #STICKY} is used.
      */
-    public enum Sharing {
+    public enum AssignmentStrategy {
         /** Balances the queues, and moves as few as possible when a consumer joins or leaves. */
         STICKY(ShareStrategy.SHARE_STICKY),
         /** Assigns the queues round-robin, in order of consumer ID. */
@@ -336,9 +336,17 @@ public final class PullConsumer implements AutoCloseable {
 
         private final ShareStrategy strategy;
 
-        Sharing(ShareStrategy strategy) {
+        AssignmentStrategy(ShareStrategy strategy) {
             this.strategy = strategy;
         }
+    }
+
+    /** @deprecated Use {@link AssignmentStrategy}. */
+    @Deprecated
+    public enum Sharing {
+        STICKY,
+        EVEN,
+        RANGE
     }
 
     /** Configures a {@link PullConsumer}. Every option has a default. Not thread-safe. */
@@ -349,8 +357,8 @@ public final class PullConsumer implements AutoCloseable {
         private int batchMax = 256;
         private long bufferBytesMax = 64L << 20;
         private Duration longPolling = Duration.ofSeconds(20);
-        private Sharing sharing = Sharing.STICKY;
-        private QueuesChanged queuesChanged = new QueuesChanged() {};
+        private AssignmentStrategy assignmentStrategy = AssignmentStrategy.STICKY;
+        private RebalanceListener rebalanceListener = new RebalanceListener() {};
 
         Builder(ArgosyClient client, String group) {
             this.client = client;
@@ -387,16 +395,28 @@ public final class PullConsumer implements AutoCloseable {
             return this;
         }
 
-        /** Sets the assignment strategy for subscribed topics. The default is {@link Sharing#STICKY}. */
-        public Builder sharing(Sharing how) {
-            sharing = how;
+        /** Sets the assignment strategy for subscribed topics. The default is {@link AssignmentStrategy#STICKY}. */
+        public Builder assignmentStrategy(AssignmentStrategy strategy) {
+            assignmentStrategy = strategy;
             return this;
         }
 
         /** Sets the rebalance listener, which is called when queues of subscribed topics are assigned or revoked. */
-        public Builder queuesChanged(QueuesChanged listener) {
-            queuesChanged = listener;
+        public Builder rebalanceListener(RebalanceListener listener) {
+            rebalanceListener = listener;
             return this;
+        }
+
+        /** @deprecated Use {@link #assignmentStrategy}. */
+        @Deprecated
+        public Builder sharing(Sharing strategy) {
+            return assignmentStrategy(AssignmentStrategy.valueOf(strategy.name()));
+        }
+
+        /** @deprecated Use {@link #rebalanceListener}. */
+        @Deprecated
+        public Builder queuesChanged(QueuesChanged listener) {
+            return rebalanceListener(listener);
         }
 
         /** Creates the consumer, which reads nothing until a queue is assigned or a topic is subscribed to. */

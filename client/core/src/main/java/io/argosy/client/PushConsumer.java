@@ -550,9 +550,15 @@ public final class PushConsumer implements AutoCloseable {
          * and the dead-letter message keeps them. The default is true. Disable this if exceptions may contain sensitive
          * data.
          */
-        public Builder tellFailures(boolean tell) {
-            tellsFailures = tell;
+        public Builder reportFailures(boolean report) {
+            tellsFailures = report;
             return this;
+        }
+
+        /** @deprecated Use {@link #reportFailures}. */
+        @Deprecated
+        public Builder tellFailures(boolean report) {
+            return reportFailures(report);
         }
 
         /**

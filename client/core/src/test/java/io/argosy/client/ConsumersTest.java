@@ -278,7 +278,7 @@ final class ConsumersTest {
         cluster.publish("t", "bad");
         PushConsumer consumer = client.pushConsumer("g")
                 .subscribe("t")
-                .tellFailures(false)
+                .reportFailures(false)
                 .listener(message -> {
                     throw new IllegalStateException("a secret");
                 })

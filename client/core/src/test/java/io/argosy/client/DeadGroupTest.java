@@ -255,7 +255,7 @@ final class DeadGroupTest {
                         request -> SendTogetherResponse.newBuilder()
                                 .setStatus(Status.newBuilder().setCode(code.get()))
                                 .build());
-        Together step = producer.together().add(Message.of("t", new byte[1]));
+        AtomicSend step = producer.atomicSend().add(Message.of("t", new byte[1]));
         CompletableFuture<?> lost = step.sendAsync();
         time.pass(Duration.ofSeconds(61));
         assertThat(lost).isCompletedExceptionally();
@@ -267,7 +267,7 @@ final class DeadGroupTest {
     }
 
     private String together() {
-        return time.await(producer.together().add(plain(0).build()).sendAsync())
+        return time.await(producer.atomicSend().add(plain(0).build()).sendAsync())
                 .get(0)
                 .queue()
                 .group();

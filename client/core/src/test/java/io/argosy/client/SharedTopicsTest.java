@@ -51,7 +51,7 @@ final class SharedTopicsTest {
 
     private PullConsumer consumer(ArgosyClient client) {
         return client.pullConsumer("readers")
-                .queuesChanged(new QueuesChanged() {
+                .rebalanceListener(new RebalanceListener() {
                     @Override
                     public void assigned(Set<QueueRef> queues) {
                         events.add("assigned " + ids(queues));

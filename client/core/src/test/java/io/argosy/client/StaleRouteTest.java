@@ -102,7 +102,8 @@ final class StaleRouteTest {
                 producer.sendAsync(message.deliverAfter(Duration.ofHours(1)).build());
             case TRANSACTION, TRANSACTION_IN_BATCHES ->
                 producer.sendInTransactionAsync(message.build()).thenApply(Transaction::receipt);
-            case ATOMIC -> producer.together().add(message.build()).sendAsync().thenApply(all -> all.get(0));
+            case ATOMIC ->
+                producer.atomicSend().add(message.build()).sendAsync().thenApply(all -> all.get(0));
         };
     }
 

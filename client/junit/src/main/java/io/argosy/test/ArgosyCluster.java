@@ -106,7 +106,7 @@ public final class ArgosyCluster implements AutoCloseable {
         return ArgosyClient.builder().endpoints(endpoints()).clock(clock()).accessKey(user.name(), user.secret());
     }
 
-    /** Returns the cluster's wall clock, which is the system time plus all time added with {@link #pass}. */
+    /** Returns the cluster's wall clock, which is the system time plus all time added with {@link #advanceTime}. */
     public InstantSource clock() {
         return servers.replicas().clock();
     }
@@ -197,8 +197,14 @@ public final class ArgosyCluster implements AutoCloseable {
      * @throws IllegalArgumentException if the time is negative, or the clock would be advanced by more than 50 years in
      *     total
      */
+    public void advanceTime(Duration time) {
+        replicas().advanceTime(time);
+    }
+
+    /** @deprecated Use {@link #advanceTime}. */
+    @Deprecated
     public void pass(Duration time) {
-        replicas().pass(time);
+        advanceTime(time);
     }
 
     EmbeddedBrokerGroup replicas() {
@@ -214,7 +220,7 @@ public final class ArgosyCluster implements AutoCloseable {
     boolean isDirty() {
         EmbeddedBrokerGroup replicas = servers.replicas();
         return failure.isDone()
-                || !replicas.passed().isZero()
+                || !replicas.timeAdvanced().isZero()
                 || !replicas.dead().isEmpty();
     }
 

@@ -152,8 +152,11 @@ final class ArgosyExtension
         return owner;
     }
 
+    @SuppressWarnings("deprecation")
     private static boolean wantsItsOwn(ExtensionContext context) {
-        return annotation(context).filter(ArgosyTest::own).isPresent();
+        return annotation(context)
+                .filter(test -> test.dedicated() || test.own())
+                .isPresent();
     }
 
     private static Optional<ArgosyTest> annotation(ExtensionContext context) {

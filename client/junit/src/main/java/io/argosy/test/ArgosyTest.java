@@ -28,5 +28,9 @@ public @interface ArgosyTest {
      * Whether the test class gets its own cluster instead of the shared one. Set this if the class kills replicas or
      * advances the clock while other test classes run in parallel.
      */
+    boolean dedicated() default false;
+
+    /** @deprecated Use {@link #dedicated}. */
+    @Deprecated
     boolean own() default false;
 }

@@ -71,16 +71,16 @@ final class ArgosyClusterTest {
                 .build();
         assertThat(receive(consumer).deliveryAttempt()).isEqualTo(1);
 
-        cluster.pass(HOUR.minusMinutes(5));
+        cluster.advanceTime(HOUR.minusMinutes(5));
         assertThat(consumer.receive(1, HOUR)).isEmpty();
-        cluster.pass(Duration.ofMinutes(5));
+        cluster.advanceTime(Duration.ofMinutes(5));
         ReceivedMessage again = receive(consumer);
         assertThat(again.deliveryAttempt()).isEqualTo(2);
 
         consumer.changeInvisible(again, TEN_MINUTES);
-        cluster.pass(Duration.ofMinutes(5));
+        cluster.advanceTime(Duration.ofMinutes(5));
         assertThat(consumer.receive(1, HOUR)).isEmpty();
-        cluster.pass(Duration.ofMinutes(5));
+        cluster.advanceTime(Duration.ofMinutes(5));
         assertThat(receive(consumer).deliveryAttempt()).isEqualTo(3);
     }
 
@@ -100,7 +100,7 @@ final class ArgosyClusterTest {
 
         // The delay begins when the cluster hears of the failure.
         patiently().until(() -> {
-            cluster.pass(TEN_MINUTES);
+            cluster.advanceTime(TEN_MINUTES);
             return attempts.size() >= 2;
         });
 
@@ -130,7 +130,7 @@ final class ArgosyClusterTest {
                                 .orElse(List.of()),
                         ids -> !ids.isEmpty());
 
-        cluster.pass(HOUR.multipliedBy(2));
+        cluster.advanceTime(HOUR.multipliedBy(2));
         producer.send(message("pushed", "next"));
 
         assertThat(heard.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isEqualTo("next 1");
@@ -163,7 +163,7 @@ final class ArgosyClusterTest {
 
         // Four, because in real time those would outlast the patience: 6 s, and 30 s for each further one.
         await().atMost(Duration.ofSeconds(95)).until(() -> {
-            cluster.pass(Duration.ofSeconds(30));
+            cluster.advanceTime(Duration.ofSeconds(30));
             return checks.size() >= 4;
         });
 
@@ -179,11 +179,11 @@ final class ArgosyClusterTest {
                 .deliverAfter(Duration.ofDays(7))
                 .build());
 
-        cluster.pass(Duration.ofDays(1));
+        cluster.advanceTime(Duration.ofDays(1));
         assertThat(cluster.bodies("brief")).isEmpty();
         assertThat(cluster.bodies("kept")).containsExactly("old");
 
-        cluster.pass(Duration.ofDays(6));
+        cluster.advanceTime(Duration.ofDays(6));
         assertThat(cluster.bodies("kept")).containsExactly("late");
     }
 
@@ -194,7 +194,7 @@ final class ArgosyClusterTest {
             producer.send(Message.builder("spread", body.getBytes(UTF_8))
                     .partitionKey(body)
                     .build());
-            cluster.pass(Duration.ofMillis(5));
+            cluster.advanceTime(Duration.ofMillis(5));
         }
 
         assertThat(cluster.bodies("spread")).isEqualTo(sent);
@@ -256,7 +256,7 @@ final class ArgosyClusterTest {
                 .deliverAfter(HOUR.multipliedBy(2))
                 .build());
         cluster.kill(1);
-        cluster.pass(HOUR);
+        cluster.advanceTime(HOUR);
         assertThatIllegalStateException()
                 .isThrownBy(cluster::killLeader)
                 .withMessageContaining("[1] are already stopped");
@@ -265,8 +265,8 @@ final class ArgosyClusterTest {
                 .withMessage("replica 1 is stopped: start(1) restarts it");
 
         cluster.kill(2);
-        for (Runnable needsLeader :
-                List.<Runnable>of(() -> cluster.bodies("outage"), () -> cluster.pass(HOUR), cluster::killLeader)) {
+        for (Runnable needsLeader : List.<Runnable>of(
+                () -> cluster.bodies("outage"), () -> cluster.advanceTime(HOUR), cluster::killLeader)) {
             assertThatIllegalStateException()
                     .isThrownBy(needsLeader::run)
                     .withMessage("replicas [1, 2] of 3 are stopped, so no leader can be elected: call start(1) first");
@@ -276,17 +276,17 @@ final class ArgosyClusterTest {
         cluster.start(1);
         cluster.start(2);
         assertThat(cluster.bodies("outage")).isEmpty();
-        cluster.pass(HOUR);
+        cluster.advanceTime(HOUR);
         assertThat(cluster.bodies("outage")).containsExactly("due");
     }
 
     @Test
     void misuseIsToldWhatHelps() {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> cluster.pass(Duration.ofSeconds(-1)))
+                .isThrownBy(() -> cluster.advanceTime(Duration.ofSeconds(-1)))
                 .withMessage("the duration for pass must be zero or more, not PT-1S");
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> cluster.pass(Duration.ofSeconds(Long.MAX_VALUE)))
+                .isThrownBy(() -> cluster.advanceTime(Duration.ofSeconds(Long.MAX_VALUE)))
                 .withMessageStartingWith("at most 50 years can pass in a cluster");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> cluster.bodies("unheard"))

@@ -104,7 +104,7 @@ final class ArgosyExtensionTest {
         }
     }
 
-    @ArgosyTest(own = true)
+    @ArgosyTest(dedicated = true)
     @Order(2)
     static final class WantsItsOwn {
         @Test
@@ -120,7 +120,7 @@ final class ArgosyExtensionTest {
         @Test
         void passes(ArgosyCluster cluster) {
             CLUSTERS.put("passing", cluster);
-            cluster.pass(Duration.ofMillis(1));
+            cluster.advanceTime(Duration.ofMillis(1));
         }
     }
 

@@ -37,7 +37,7 @@ class OrdersTest {
                     .build());
         }
         assertThat(cluster.bodies("reminders")).isEmpty();
-        cluster.pass(Duration.ofHours(2));
+        cluster.advanceTime(Duration.ofHours(2));
         assertThat(cluster.bodies("reminders")).containsExactly("pay");
     }
 }

@@ -80,7 +80,7 @@ final class PackedJarsIT {
         String body = "again and again ".repeat(100);
         try (ArgosyClient client = cluster.client()
                         .requestTimeout(Duration.ofSeconds(60))
-                        .tlsToAnybody()
+                        .tlsInsecure()
                         .build();
                 Producer producer = client.producer().compression(how).build()) {
             producer.send(Message.of("packed-" + how, body.getBytes(UTF_8)));

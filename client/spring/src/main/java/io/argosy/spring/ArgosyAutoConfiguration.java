@@ -69,7 +69,7 @@ public final class ArgosyAutoConfiguration {
         Optional.ofNullable(properties.namespace()).ifPresent(client::namespace);
         Optional.ofNullable(tls.ca()).ifPresent(client::trustedCertificates);
         if (tls.insecure()) {
-            client.tlsToAnybody();
+            client.tlsInsecure();
         }
         Path certificate = tls.certificate();
         Path key = tls.key();

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.DeprecatedConfigurationProperty;
 import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.util.unit.DataSize;
@@ -71,7 +72,7 @@ public record ArgosyProperties(
         public Tls {
             if ((certificate == null) != (key == null)) {
                 throw new IllegalArgumentException(
-                        "argosy.tls.certificate and argosy.tls.key belong together: set both, or neither");
+                        "argosy.tls.certificate and argosy.tls.key must be used together: set both, or neither");
             }
         }
     }
@@ -105,23 +106,35 @@ public record ArgosyProperties(
      *
      * @param autoStartup Whether listeners start with the application.
      * @param concurrency Default number of threads per listener.
-     * @param tellFailures Whether to send a listener exception's class and message to the cluster, for operators.
+     * @param reportFailures Whether to send a listener exception's class and message to the cluster, for operators.
      * @param cacheMessages Maximum number of messages that each listener prefetches. A slow listener prefetches fewer.
      * @param cacheSize Maximum total body size of the messages that each listener prefetches.
      */
     public record Listener(
-            @DefaultValue("true") boolean autoStartup,
-            @DefaultValue("16") int concurrency,
-            @DefaultValue("true") boolean tellFailures,
-            @DefaultValue("1024") int cacheMessages,
-            @DefaultValue("64MB") DataSize cacheSize) {
+            boolean autoStartup, int concurrency, boolean reportFailures, int cacheMessages, DataSize cacheSize) {
 
+        /** Also binds the former name of {@code report-failures}. Either name can turn the reports off. */
         @ConstructorBinding
-        public Listener {}
+        Listener(
+                @DefaultValue("true") boolean autoStartup,
+                @DefaultValue("16") int concurrency,
+                @DefaultValue("true") boolean reportFailures,
+                @DefaultValue("1024") int cacheMessages,
+                @DefaultValue("64MB") DataSize cacheSize,
+                @DefaultValue("true") boolean tellFailures) {
+            this(autoStartup, concurrency, reportFailures && tellFailures, cacheMessages, cacheSize);
+        }
 
         /** Creates settings with the default prefetch limits. */
-        public Listener(boolean autoStartup, int concurrency, boolean tellFailures) {
-            this(autoStartup, concurrency, tellFailures, 1024, DataSize.ofMegabytes(64));
+        public Listener(boolean autoStartup, int concurrency, boolean reportFailures) {
+            this(autoStartup, concurrency, reportFailures, 1024, DataSize.ofMegabytes(64));
+        }
+
+        /** @deprecated Use {@link #reportFailures}. */
+        @Deprecated
+        @DeprecatedConfigurationProperty(replacement = "argosy.listener.report-failures")
+        public boolean tellFailures() {
+            return reportFailures;
         }
     }
 }

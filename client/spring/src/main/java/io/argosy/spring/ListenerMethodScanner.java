@@ -140,7 +140,7 @@ record ListenerMethodScanner(
                     .subscribe(resolved(listener.topic()), filter(listener))
                     .concurrency(concurrency.isEmpty() ? defaults.concurrency() : threads(concurrency))
                     .cache(defaults.cacheMessages(), defaults.cacheSize().toBytes())
-                    .tellFailures(defaults.tellFailures())
+                    .reportFailures(defaults.reportFailures())
                     .listener(new ListenerMethod(
                             bean,
                             method,

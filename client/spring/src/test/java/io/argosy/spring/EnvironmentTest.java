@@ -148,4 +148,15 @@ final class EnvironmentTest {
 
         assertThat(bound.listener().concurrency()).isEqualTo(16);
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ARGOSY_LISTENER_REPORT_FAILURES", "ARGOSY_LISTENER_TELL_FAILURES"})
+    @SuppressWarnings("deprecation")
+    void failureReportsAreDisabledByTheCurrentOrTheFormerProperty(String variable) {
+        exported(Map.of(variable, "false"))
+                .run(context -> assertThat(
+                                context.getBean(ArgosyProperties.class).listener())
+                        .returns(false, ArgosyProperties.Listener::reportFailures)
+                        .returns(false, ArgosyProperties.Listener::tellFailures));
+    }
 }

@@ -25,6 +25,9 @@ final class MetadataTest {
         for (JsonNode key : JsonMapper.shared()
                 .readTree(Files.readString(Path.of("target/classes/META-INF/spring-configuration-metadata.json")))
                 .get("properties")) {
+            if (key.has("deprecation")) {
+                continue;
+            }
             assertThat(key.path("description").asString("")).as("%s", key).isNotEmpty();
             hinted.put(key.get("name").asString(), key.path("defaultValue").asString(""));
         }

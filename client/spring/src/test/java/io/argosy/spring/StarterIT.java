@@ -187,7 +187,7 @@ final class StarterIT {
 
         // A question that finds no producer connected yet is repeated later.
         soon().until(() -> {
-            cluster.pass(Duration.ofSeconds(7));
+            cluster.advanceTime(Duration.ofSeconds(7));
             return cluster.bodies("payments").contains("paid");
         });
     }

@@ -223,9 +223,9 @@ public final class EmbeddedBrokerGroup extends Replicas {
      * delayed messages that became due are in their queues, and messages past their retention are deleted.
      */
     @Override
-    public synchronized void pass(Duration time) {
+    public synchronized void advanceTime(Duration time) {
         if (time.isNegative()) {
-            throw new IllegalArgumentException("the duration for pass must be zero or more, not " + time);
+            throw new IllegalArgumentException("the duration for advanceTime must be zero or more, not " + time);
         }
         if (time.compareTo(PASSED_MAX.minus(passed)) > 0) {
             throw new IllegalArgumentException("at most 50 years can pass in a cluster, and " + time + " is too much"
@@ -238,12 +238,12 @@ public final class EmbeddedBrokerGroup extends Replicas {
         passed = passed.plus(whole);
         running.values().forEach(each -> each.broker.pass(whole));
         Instant now = clock().instant();
-        awaitLeader("what is due at " + now, leader -> leader.runDueTasks(now));
+        awaitLeader("the tasks that are due at " + now, leader -> leader.runDueTasks(now));
     }
 
-    /** Returns the total time by which {@link #pass} has advanced the clock. */
+    /** Returns the total time by which {@link #advanceTime} has advanced the clock. */
     @Override
-    public Duration passed() {
+    public Duration timeAdvanced() {
         return passed;
     }
 

@@ -27,9 +27,21 @@ public abstract sealed class Replicas implements AutoCloseable permits EmbeddedB
 
     public abstract void start(int id);
 
-    public abstract void pass(Duration time);
+    public abstract void advanceTime(Duration time);
 
-    public abstract Duration passed();
+    public abstract Duration timeAdvanced();
+
+    /** @deprecated Use {@link #advanceTime}. */
+    @Deprecated
+    public void pass(Duration time) {
+        advanceTime(time);
+    }
+
+    /** @deprecated Use {@link #timeAdvanced}. */
+    @Deprecated
+    public Duration passed() {
+        return timeAdvanced();
+    }
 
     public abstract InstantSource clock();
 

@@ -817,7 +817,7 @@ public final class RaftCore {
                 && log.lastTerm() <= term
                 && (role != RaftRole.LEADER || durability.durableHardState().term() == term);
         if (!ordered) {
-            throw new InvariantViolation("these do not agree: " + describe());
+            throw new InvariantViolation("inconsistent state: " + describe());
         }
     }
 

@@ -112,7 +112,7 @@ final class RaftLogView {
     long termAt(long index) {
         if (index < firstIndex - 1 || index > lastIndex) {
             throw new InvariantViolation(
-                    "term of index " + index + " asked of log [" + firstIndex + ", " + lastIndex + "]");
+                    "term of index " + index + " requested from log [" + firstIndex + ", " + lastIndex + "]");
         }
         int i = termCount - 1;
         while (termStarts[i] > index) {
@@ -184,7 +184,8 @@ final class RaftLogView {
     /** Returns the entry, which must be in memory. */
     LogEntry get(long index) {
         if (index < tailFirst || index > lastIndex) {
-            throw new InvariantViolation("entry " + index + " asked of tail [" + tailFirst + ", " + lastIndex + "]");
+            throw new InvariantViolation(
+                    "entry " + index + " requested from tail [" + tailFirst + ", " + lastIndex + "]");
         }
         return ring[(int) index & mask];
     }

@@ -56,7 +56,7 @@ final class DiagnosticBundleWriter {
         try {
             disk.createDirectories(all);
             if (disk.list(all).size() >= BUNDLES_MAX) {
-                log.warn("{} evidence bundles already exist, no more are written folder={}", BUNDLES_MAX, all);
+                log.warn("{} diagnostic bundles already exist, no more are written directory={}", BUNDLES_MAX, all);
                 return Optional.empty();
             }
             disk.createDirectories(bundle);
@@ -77,7 +77,7 @@ final class DiagnosticBundleWriter {
         } catch (IOException | RuntimeException e) {
             // Only log the failure to write the diagnostic files. The replica stops regardless, and logs the fatal
             // error that caused the stop.
-            log.error("evidence could not be written folder={}", bundle, e);
+            log.error("cannot write the diagnostic bundle directory={}", bundle, e);
             return Optional.empty();
         }
     }

@@ -468,7 +468,7 @@ final class RaftLogWriter implements SteppedWorker {
                 ioEnds(begun);
                 writes.remove();
                 if (full) {
-                    log.warn("disk has free space again, log writes resume folder={}", config.dataFolder());
+                    log.warn("disk has free space again, log writes resume directory={}", config.dataFolder());
                     full = false;
                 }
             } catch (DiskFullException e) {
@@ -477,7 +477,7 @@ final class RaftLogWriter implements SteppedWorker {
                 }
                 if (!full) {
                     log.error(
-                            "disk full, this replica appends nothing until there is space folder={} reason={}",
+                            "disk full, this replica appends nothing until there is space directory={} reason={}",
                             config.dataFolder(),
                             e.getMessage());
                     full = true;
@@ -588,7 +588,7 @@ final class RaftLogWriter implements SteppedWorker {
         slowestNanos = Math.max(slowestNanos, now - begunNanos);
         if (slowestNanos > slowNanos && now - nextSlowLineNanos >= 0) {
             log.warn(
-                    "slow disk: a write or fsync took longer than half an election timeout slowestMillis={} folder={}",
+                    "slow disk: a write or fsync took longer than half an election timeout slowestMillis={} directory={}",
                     TimeUnit.NANOSECONDS.toMillis(slowestNanos),
                     config.dataFolder());
             slowestNanos = 0;

@@ -238,7 +238,8 @@ public final class DiskReplicaStore implements ReplicaStore {
         try {
             hardState.unsyncedSince(Optional.of(NO_BOOT));
         } catch (IOException e) {
-            logger.error("cannot record that unsynced entries may be lost: replace this replica folder={}", folder, e);
+            logger.error(
+                    "cannot record that unsynced entries may be lost: replace this replica directory={}", folder, e);
         }
     }
 

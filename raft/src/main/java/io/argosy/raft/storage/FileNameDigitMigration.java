@@ -54,7 +54,7 @@ public final class FileNameDigitMigration {
         }
         if (changed) {
             disk.syncDirectory(folder);
-            log.info("renamed files whose names contained non-ASCII digits folder={}", folder);
+            log.info("renamed files whose names contained non-ASCII digits directory={}", folder);
         }
     }
 

@@ -72,7 +72,7 @@ final class LogMaintenanceThread implements Runnable {
             }
         } catch (IOException e) {
             segments.fail(e);
-            log.error("log keeper stopped, the log accepts no more writes", e);
+            log.error("log maintenance stopped, the log accepts no more writes", e);
         }
     }
 

@@ -54,7 +54,7 @@ final class MembershipFile implements Closeable {
 
     /** Recreates an unreadable file from the memberships in the log. */
     static MembershipFile rebuild(Disk disk, Path folder, List<IndexedMembership> configs) throws IOException {
-        log.error("the membership file of the log is missing or unreadable folder={}", folder);
+        log.error("the membership file of the log is missing or unreadable directory={}", folder);
         MembershipFile result = create(disk, folder, true, configs);
         disk.syncDirectory(folder);
         return result;

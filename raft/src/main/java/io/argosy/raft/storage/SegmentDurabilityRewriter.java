@@ -52,7 +52,7 @@ final class SegmentDurabilityRewriter {
             AtomicFile.replace(disk, folder, NAME, bytes);
         } catch (DiskFullException e) {
             // Rewrite without a backup copy, because a full disk must not prevent startup (R35).
-            log.warn("no space for a temporary copy of the end of the log, rewriting it in place folder={}", folder);
+            log.warn("no space for a temporary copy of the end of the log, rewriting it in place directory={}", folder);
         }
     }
 

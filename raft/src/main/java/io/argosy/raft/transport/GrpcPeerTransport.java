@@ -505,7 +505,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     private Optional<Status> rejection(StreamOpen open) throws BadFrameException {
         String us = "replica " + config.self() + " of group " + config.groupName();
         if (open.getVersion() != VERSION) {
-            return precondition(us + " speaks version " + VERSION + ", not " + open.getVersion());
+            return precondition(us + " uses protocol version " + VERSION + ", not " + open.getVersion());
         }
         UUID theirs = RaftFrameCodec.decodeUuid(open.getGroupUuid());
         if (membership.isEmpty()) {

@@ -43,6 +43,7 @@ import java.nio.charset.Charset;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.logging.LogManager;
@@ -131,6 +132,14 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
             CompletionCommand.class,
             HelpCommand.class);
 
+    /** The former names of renamed options, by current name. They still work, but the help does not show them. */
+    private static final Map<String, String> FORMER_OPTION_NAMES = Map.of(
+            "--permanent", "--for-good",
+            "--immediately", "--at-once",
+            "--lag-threshold", "--late",
+            "--component", "--of",
+            "--clear", "--forget");
+
     /** The options whose values are part of a message. */
     private static final Set<String> CONTENT_OPTIONS = Set.of(
             "-m",
@@ -176,6 +185,7 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
                 type -> line.addSubcommand(selectedCommand(type, rest)), () -> COMMANDS.forEach(line::addSubcommand));
         line.getCommandSpec().preprocessor(new GlobalOptionReorderer());
         Optional.ofNullable(line.getSubcommands().get("help")).ifPresent(ArgosyMain::describeHelp);
+        CompletionCommand.withSubcommands(line).forEach(command -> addFormerOptions(command.getCommandSpec()));
         CommandHelp.install(line);
         CliExceptionHandler failures = new CliExceptionHandler();
         return line.registerConverter(Duration.class, new DurationConverter())
@@ -194,6 +204,13 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
                         ? "@" + words[i]
                         : words[i])
                 .toArray(String[]::new);
+    }
+
+    private static void addFormerOptions(CommandSpec command) {
+        FORMER_OPTION_NAMES.forEach(
+                (name, former) -> Optional.ofNullable(command.optionsMap().get(name))
+                        .ifPresent(option -> command.addOption(
+                                option.toBuilder().names(former).hidden(true).build())));
     }
 
     /** Rewrites the help text of picocli's built-in help command in the style of the other commands. */

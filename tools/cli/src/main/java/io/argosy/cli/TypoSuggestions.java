@@ -30,7 +30,11 @@ final class TypoSuggestions {
             String option = word.split("=", 2)[0];
             return Optional.ofNullable(SYNONYMS.get(option))
                     .filter(command.optionsMap()::containsKey)
-                    .or(() -> TypoMatcher.closest(option, command.optionsMap().keySet()))
+                    .or(() -> TypoMatcher.closest(
+                            option,
+                            command.optionsMap().keySet().stream()
+                                    .filter(name -> !command.findOption(name).hidden())
+                                    .toList()))
                     .filter(meant -> option.startsWith("--"));
         }
         if (command.findOption("--message") != null) {

@@ -16,6 +16,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 
 /**
@@ -213,6 +215,35 @@ final class GoldenNamesTest {
         });
         if (node.isArray()) {
             node.forEach(item -> addFields(kind, above, item, fields));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "topic delete t, --for-good, --permanent, true",
+        "group delete g, --for-good, --permanent, true",
+        "topic alter t, --at-once, --immediately, true",
+        "group list, --late=5m, --lag-threshold=5m, PT5M",
+        "group explain g, --late=5m, --lag-threshold=5m, PT5M",
+        "generate alerts, --late=5m, --lag-threshold=5m, PT5M",
+        "raft log-level info --replica=1, --of=raft, --component=raft, raft",
+        "acl missing, --forget, --clear, true",
+        "audit list, --kind=rights, --kind=permissions, PERMISSIONS",
+        "audit list, --kind=refusals, --kind=rejections, REJECTIONS"
+    })
+    void formerOptionIsHiddenAndSetsTheCurrentOption(String command, String former, String current, String value) {
+        for (String option : List.of(former, current)) {
+            String[] words = (command + " " + option).split(" ", -1);
+            CommandLine parsed = ArgosyMain.commandLineFor(words)
+                    .parseArgs(words)
+                    .asCommandLineList()
+                    .get(2);
+
+            assertThat(parsed.getCommandSpec()
+                            .findOption(current.split("=", 2)[0])
+                            .<Object>getValue())
+                    .hasToString(value);
+            assertThat(parsed.getUsageMessage()).doesNotContainPattern(former.replaceAll("--kind=|=.*", "") + "\\b");
         }
     }
 }

@@ -261,18 +261,28 @@ final class HealthIssueCoverageTest {
     void listAndExplanationTellWhenAGroupWillBeLateAndTheListSinceWhenAllFails() throws IOException {
         cluster.show("shop");
 
-        String table = run("group", "list", "--late=1h").out();
+        String table = run("group", "list", "--lag-threshold=1h").out();
 
-        assertThat(table).contains("LATE AT", "ALL FAIL SINCE").containsPattern("\ngrows .* \\d\\d:\\d\\d");
+        assertThat(table).contains("LAGGING AT", "BACKOFF SINCE").containsPattern("\ngrows .* \\d\\d:\\d\\d");
         assertThat(table.lines().filter(line -> line.matches("(well|shrinks) .*")))
                 .hasSize(2)
                 .noneMatch(line -> line.matches(".*\\d:\\d\\d.*"));
-        assertThat(run("group", "explain", "grows", "--for=1ms", "--late=1h").out())
+        assertThat(run("group", "explain", "grows", "--for=1ms", "--lag-threshold=1h")
+                        .out())
                 .containsPattern("At this rate, the consumer group will lag by 1h at [-0-9 ]*\\d\\d:\\d\\d");
-        assertThat(run("group", "explain", "shrinks", "--for=1ms", "--late=1h", "-o", "json")
+        assertThat(run("group", "explain", "shrinks", "--for=1ms", "--lag-threshold=1h", "-o", "json")
                         .json()
                         .has("lateAt"))
                 .isFalse();
+    }
+
+    @Test
+    void emptyReplicaIsShownAsUninitializedAndKeepsItsJsonRole() throws IOException {
+        cluster.show("lost");
+
+        assertThat(run("cluster", "status").out()).contains("UNINITIALIZED").doesNotContain("UNBORN");
+        assertThat(run("cluster", "status", "-o", "json").json().findValuesAsText("role"))
+                .contains("UNBORN");
     }
 
     private Set<String> explained(String group) throws IOException {
@@ -381,7 +391,8 @@ final class HealthIssueCoverageTest {
         assertThat(Run.of("generate", "alerts").out())
                 .as("argosy generate alerts makes the file")
                 .isEqualTo(file);
-        assertThat(Run.of("generate", "alerts", "--late=5m").out()).isEqualTo(file.replace(") > 900", ") > 300"));
+        assertThat(Run.of("generate", "alerts", "--lag-threshold=5m").out())
+                .isEqualTo(file.replace(") > 900", ") > 300"));
         assertThat(AlertThreshold.values())
                 .flatExtracting(AlertThreshold::alerts)
                 .isSubsetOf(alerts.keySet());

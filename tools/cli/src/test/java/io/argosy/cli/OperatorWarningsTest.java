@@ -57,7 +57,7 @@ final class OperatorWarningsTest extends GrowingCluster {
         fails(CliExitCodes.OK, "group create payers --attempts 3 --delays 1s,10s,1m --if-all-fail wait", "within 11s");
         assertThat(done("g1", "group", "alter", "payers", "--attempts", "4").err())
                 .doesNotContain("warning");
-        assertThat(done("g1", "group", "alter", "payers", "--attempts", "2", "--if-all-fail", "go-on")
+        assertThat(done("g1", "group", "alter", "payers", "--attempts", "2", "--if-all-fail", "continue")
                         .err())
                 .doesNotContain("warning");
     }

@@ -137,7 +137,7 @@ final class TwoGroupsTest extends GrowingCluster {
         assertThat(text("group delete short-lived --yes", "brokerGroup")).isEqualTo("g1,g2");
         assertThat(text("group undelete short-lived", "brokerGroup")).isEqualTo("g1,g2");
         assertThat(text("group describe short-lived", "attempts")).isEqualTo("3");
-        assertThat(json("group delete short-lived --for-good --yes").has("until"))
+        assertThat(json("group delete short-lived --permanent --yes").has("until"))
                 .isFalse();
         fails(
                 CliExitCodes.REFUSED,
@@ -187,7 +187,7 @@ final class TwoGroupsTest extends GrowingCluster {
                 "topic alter sales --retention 1m",
                 "deleted: " + String.format(Locale.ROOT, "%,d", messages("sales")));
         assertThat(text("topic describe sales", "oldRetentionMillis")).isEqualTo("259200000");
-        assertThat(json("topic alter sales --retention 2h --at-once").has("retentionFrom"))
+        assertThat(json("topic alter sales --retention 2h --immediately").has("retentionFrom"))
                 .isFalse();
     }
 

@@ -112,7 +112,7 @@ public record ClusterConnectionConfig(
                     .requestTimeout(attempt());
             user.get().ifPresent(credential -> builder.accessKey(credential.user(), credential.secret()));
             if (tls.insecure) {
-                builder.tlsToAnybody();
+                builder.tlsInsecure();
             }
             tls.authority.ifPresent(builder::trustedCertificates);
             tls.certificate.ifPresent(files -> builder.certificate(files.certificateChain(), files.key()));

@@ -23,7 +23,7 @@ public final class ParallelRequests {
      */
     public static <A, B> List<Supplier<B>> ask(List<A> asked, Function<A, B> question) {
         Executor oneThreadEach =
-                task -> DaemonThreads.named("asks a server").newThread(task).start();
+                task -> DaemonThreads.named("admin-request").newThread(task).start();
         return asked.stream()
                 .map(each -> CompletableFuture.supplyAsync(() -> question.apply(each), oneThreadEach))
                 .toList()

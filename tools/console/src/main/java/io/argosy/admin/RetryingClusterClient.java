@@ -63,7 +63,7 @@ public final class RetryingClusterClient implements AutoCloseable {
     public <T> T ask(Duration time, Function<ArgosyClient, T> question) {
         AtomicReference<@Nullable ArgosyException> last = new AtomicReference<>();
         FutureTask<T> answer = new FutureTask<>(() -> retry(question, last));
-        DaemonThreads.named("asks the cluster").newThread(answer).start();
+        DaemonThreads.named("cluster-request").newThread(answer).start();
         try {
             try {
                 return answer.get(time.toNanos(), TimeUnit.NANOSECONDS);

@@ -105,7 +105,7 @@ public final class ArgosyBenchmarkDriver implements BenchmarkDriver {
                 Map<String, Integer> others = mismatches(queuesByTopic);
                 if (!others.isEmpty()) {
                     throw new IllegalStateException("without secretFile the servers create topics, with "
-                            + others.values().iterator().next() + " queues, and the workload wants "
+                            + others.values().iterator().next() + " queues, and the workload needs "
                             + queuesByTopic.values().iterator().next()
                             + ": set secretFile in the driver's file to the cluster's secret");
                 }

@@ -58,7 +58,7 @@ final class PullingConsumer implements BenchmarkConsumer {
                     log.error("consumer stopped thread={}", thread.getName(), e);
                     return;
                 }
-                log.warn("poll or commit failed, going on thread={} reason={}", thread.getName(), e.getMessage());
+                log.warn("poll or commit failed, continuing thread={} reason={}", thread.getName(), e.getMessage());
             }
         }
     }

@@ -59,7 +59,7 @@ record AtomicSendLeaseExtender(ConsumeService consuming) implements AtomicAckCla
             if (byPlace.size() > SOURCES_MAX) {
                 throw new BrokerError(
                         ErrorCode.BAD_REQUEST,
-                        "at most " + SOURCES_MAX + " pairs of group and topic can be acknowledged together");
+                        "at most " + SOURCES_MAX + " pairs of group and topic can be acknowledged in one atomic send");
             }
         } catch (BrokerError rejection) {
             answer.accept(new Claim.Rejected(rejection));

@@ -276,7 +276,7 @@ public record CompactBatchPublisher(
             if (batch.hasGroups() ? scan.groupHash() == 0 : scan.messageGroup().isPresent()) {
                 return error(
                         ErrorCode.MESSAGE_CORRUPTED,
-                        "message " + cursor.ordinal() + " and its batch do not agree whether it has a message group");
+                        "message " + cursor.ordinal() + " and its batch disagree about whether it has a message group");
             }
             Optional<BrokerError> rejection = MessageValidator.checkAttributes(scan);
             if (rejection.isPresent()) {

@@ -223,7 +223,7 @@ public final class AuditRecorder {
         try {
             return ChangeNote.parseFrom(content.duplicate());
         } catch (InvalidProtocolBufferException e) {
-            log.debug("a note of another program", e);
+            log.debug("cannot parse an audit event", e);
             return ChangeNote.getDefaultInstance();
         }
     }

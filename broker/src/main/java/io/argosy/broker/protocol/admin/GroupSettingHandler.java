@@ -98,7 +98,7 @@ record GroupSettingHandler(AdminDependencies parts, InstantSource clock) {
                     + ConsumerGroupSettings.KEEP_FILTERS_MAX.toDays() + " days");
         }
         if (request.getIfAllFail() == IfAllFail.UNRECOGNIZED) {
-            return Optional.of("invalid action for when all messages fail: use 'wait' or 'go-on'");
+            return Optional.of("invalid action for when all messages fail: use 'wait' or 'continue'");
         }
         long ackTimeoutMillis = request.getAckTimeoutMillis();
         if (ackTimeoutMillis != 0

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Translates between the component names of {@code argosy raft log-level --of} and package names. */
+/** Translates between the component names of {@code argosy raft log-level --component} and package names. */
 final class LoggerNameMapper {
 
     /**

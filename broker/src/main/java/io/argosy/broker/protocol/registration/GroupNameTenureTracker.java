@@ -91,7 +91,7 @@ public final class GroupNameTenureTracker {
     private void read(String line) {
         String[] words = line.split(" ", -1);
         if (words.length != 4) {
-            throw new IllegalArgumentException("not four words: " + line);
+            throw new IllegalArgumentException("expected four fields: " + line);
         }
         RegistrationAge held = new RegistrationAge(
                 UUID.fromString(words[1]), TimeUnit.SECONDS.toNanos(Long.parseLong(words[2])), nanoClock.getAsLong());
@@ -151,7 +151,10 @@ public final class GroupNameTenureTracker {
         } catch (IOException e) {
             if (!saveFailed) {
                 saveFailed = true;
-                log.warn("cannot save for how long name servers know this group file={} reason={}", file, e.toString());
+                log.warn(
+                        "cannot save the registration times of this broker group file={} reason={}",
+                        file,
+                        e.toString());
             }
         }
     }

@@ -64,7 +64,7 @@ final class NameServerLink {
         this.thread = thread;
         this.fullState = fullState;
         this.accepted = accepted;
-        this.state = new NameServerState(address, UNREACHABLE, "not asked yet");
+        this.state = new NameServerState(address, UNREACHABLE, "not contacted yet");
     }
 
     /** Returns the registration state. Callable from any thread. */

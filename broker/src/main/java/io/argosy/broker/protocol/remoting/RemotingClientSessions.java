@@ -295,9 +295,9 @@ final class RemotingClientSessions implements RemotingClientState {
             }
         }
         if (ids.size() > GROUPS_MAX || bytes > RemotingRequest.TEXT_BYTES_MAX) {
-            throw RemotingResponseCode.illegal("a connection may have " + GROUPS_MAX
+            throw RemotingResponseCode.illegal("a connection can have at most " + GROUPS_MAX
                     + " groups, whose subscriptions have " + RemotingRequest.TEXT_BYTES_MAX
-                    + " bytes together: give some of them another instance name");
+                    + " bytes in total: give some of them another instance name");
         }
     }
 

@@ -27,7 +27,7 @@ record TransactionCheckTargets(
     /**
      * The prefix of the producer ID that stands for a whole remoting producer group. No gRPC client ID has this prefix.
      */
-    private static final String GROUP = "classic producers of ";
+    private static final String GROUP = "remoting producers of ";
 
     /**
      * Returns the full name of the producer group that sent a transactional message; empty if the sender was not a

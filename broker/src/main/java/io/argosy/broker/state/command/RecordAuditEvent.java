@@ -25,7 +25,7 @@ public record RecordAuditEvent(long timestampMillis, long eventNumber, String bu
     public RecordAuditEvent {
         content = content.asReadOnlyBuffer();
         if (!bucket.isEmpty() && (eventNumber != NEW || capacity < 1)) {
-            throw new IllegalArgumentException("change " + eventNumber + " and a room for " + capacity);
+            throw new IllegalArgumentException("change " + eventNumber + " with bucket capacity " + capacity);
         }
     }
 

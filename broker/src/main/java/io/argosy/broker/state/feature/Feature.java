@@ -6,93 +6,103 @@ import io.argosy.broker.state.store.StateLayoutVersion;
 public enum Feature {
 
     /** Topic settings beyond queue count and retention, changes of topic settings, and deletion of consumer groups. */
-    SETTINGS(2, "settings"),
+    SETTINGS(2, "topic setting changes, the when-full policy and consumer group deletion", "settings"),
 
     /** Consumer group settings, delivery attempt limits, dead-letter queues and offset resets. */
-    ATTEMPTS(3, "attempts"),
+    ATTEMPTS(3, "consumer group settings, maximum delivery attempts, dead-letter queues and offset resets", "attempts"),
 
     /** Topic types and permissions, adding queues to a topic, and ordered (FIFO) messages. */
-    ORDER(4, "order"),
+    ORDER(4, "FIFO topics, read/write permissions of topics, and adding queues", "order"),
 
     /** Delayed messages. */
-    DELAY(4, "delay"),
+    DELAY(4, "delayed messages", "delay"),
 
     /** Transactional messages. */
-    TRANSACTIONS(4, "transactions"),
+    TRANSACTIONS(4, "transactional messages", "transactions"),
 
     /** Atomic sends: messages for several topics and acknowledgements in one step. */
-    TOGETHER(5, "messages sent together"),
+    TOGETHER(5, "atomic sends", "messages sent together"),
 
     /** Consumer filters that still apply while their consumers are offline. */
-    KEPT_FILTERS(6, "filters of absent consumers"),
+    KEPT_FILTERS(6, "keeping messages for the filters of offline consumers", "filters of absent consumers"),
 
     /** Cluster-wide users and permissions. */
-    SHARED_SETTINGS(7, "users and rights"),
+    SHARED_SETTINGS(7, "users and permissions", "users and rights"),
 
     /** The audit log of operator changes. */
-    AUDIT(7, "audit of changes"),
+    AUDIT(7, "audit log of administrative changes", "audit of changes"),
 
     /**
      * The audit log has a separate retention limit for each kind of action and each user, so that one user or kind of
      * action cannot evict the events of another.
      */
-    AUDIT_ROOMS(8, "audit with room for each user"),
+    AUDIT_ROOMS(
+            8, "more kinds of audit events, with separate retention for each user", "audit with room for each user"),
 
     /** Removing a consumer group's progress for a single topic. */
-    FORGET_TOPIC(8, "groups that forget a topic"),
+    FORGET_TOPIC(8, "removing a consumer group's offsets for one topic", "groups that forget a topic"),
 
     /**
      * The replicated record of an in-flight message identifies its consumer by user name and client ID, instead of by
      * client ID alone.
      */
-    USERS_OF_CLIENTS(8, "clients that belong to users"),
+    USERS_OF_CLIENTS(
+            8, "clients identified by user and client ID; RocketMQ remoting clients", "clients that belong to users"),
 
     /** The log records the reason that a consumer gave for a negative acknowledgement. */
-    FAILURES(8, "why consumers refuse messages"),
+    FAILURES(8, "stored failure reasons of consumers", "why consumers refuse messages"),
 
     /**
      * The settings of topics and consumer groups have modification times, and are synchronized across the cluster. When
      * a topic is extended to further brokers, its consumer groups are created there too.
      */
-    SPREAD(9, "settings over broker groups"),
+    SPREAD(9, "settings synchronized between broker groups, and spreading topics", "settings over broker groups"),
 
     /**
      * Delayed and uncommitted transactional messages stay in the Raft log instead of being copied to the state store,
      * which keeps only one row per log entry.
      */
-    WAITING_IN_LOG(9, "messages that wait in the log"),
+    WAITING_IN_LOG(
+            9,
+            "delayed and half messages stored in the log instead of the state store",
+            "messages that wait in the log"),
 
     /**
      * Delivery to a consumer group slows down while its consumers fail on every message, unless its settings disable
      * that.
      */
-    GROUPS_WAIT(9, "groups that wait if everything fails"),
+    GROUPS_WAIT(9, "backoff when all messages of a consumer group fail", "groups that wait if everything fails"),
 
     /** A broker group can be drained and removed. */
-    LEAVING(9, "broker groups that leave"),
+    LEAVING(9, "draining and removing broker groups", "broker groups that leave"),
 
     /**
      * A consumer group is recorded in the log before queues are assigned to its members. If a consumer group has no
      * such record, no earlier leader can have assigned its queues. A new leader can then assign them immediately,
      * instead of waiting after the failover.
      */
-    KNOWN_SHARERS(9, "new groups share at once"),
+    KNOWN_SHARERS(
+            9, "immediate queue assignment for pull consumers of a new consumer group", "new groups share at once"),
 
     /**
      * Deleted topics and consumer groups can be restored for a day, and a shortened retention takes effect after an
      * hour.
      */
-    UNDO(9, "deletions that can be undone"),
+    UNDO(
+            9,
+            "restoring deleted topics and consumer groups; a one-hour grace period for a shorter retention",
+            "deletions that can be undone"),
 
     /** The batch format of the Argosy Java client can also carry delayed, transactional and ordered messages. */
-    BATCH_VERSION_2(9, "batches that wait or keep an order"),
+    BATCH_VERSION_2(
+            9, "compact batches for ordered, delayed and transactional messages", "batches that wait or keep an order"),
 
     /**
      * Deduplication of producer batches compares message IDs as well as sequence numbers. A batch with newer IDs is
      * never a duplicate, even if its producer has restarted its sequence numbers. This makes it safe to keep the
      * deduplication state of a deleted topic when the topic is restored.
      */
-    REPETITIONS_BY_ID(10, "repetitions known by their ids"),
+    REPETITIONS_BY_ID(10, "deduplication of retried batches by message ID", "repetitions known by their ids"),
 
     /**
      * A push consumer can renew the lease on a message that it is processing. A lease that is not renewable ends at the
@@ -128,7 +138,10 @@ public enum Feature {
      * The log records consumer metadata that must survive a failover: which consumer groups use broadcast mode, which
      * have connected pull consumers, and which topics clients read.
      */
-    CONSUMER_RECORDS(14, "facts about pull and remoting consumers that survive a failover"),
+    CONSUMER_RECORDS(
+            14,
+            "replicated metadata of pull and remoting consumers",
+            "facts about pull and remoting consumers that survive a failover"),
 
     /** The log records the settings and the progress of the continuous backup, and that a broker group was restored. */
     BACKUP(15, "continuous backup and restore"),
@@ -165,10 +178,16 @@ public enum Feature {
 
     private final int level;
     private final String label;
+    private final String jsonName;
 
     Feature(int level, String label) {
+        this(level, label, label);
+    }
+
+    Feature(int level, String label, String jsonName) {
         this.level = level;
         this.label = label;
+        this.jsonName = jsonName;
     }
 
     /** Returns the feature level that introduced this feature. */
@@ -179,5 +198,10 @@ public enum Feature {
     /** Returns a human-readable description of this feature. */
     public String label() {
         return label;
+    }
+
+    /** Returns the name in JSON output. Scripts can rely on it, so it stays the same when the label is reworded. */
+    public String jsonName() {
+        return jsonName;
     }
 }

@@ -143,7 +143,7 @@ public final class ProtoMessageValidator {
             int field = in.get(at) & 0xff;
             boolean isGroup = at + 1 < limit && in.getShort(at) == MESSAGE_GROUP_TAG;
             if (field != (TAG << 3 | LENGTH) && field != (KEYS << 3 | LENGTH) && !isGroup) {
-                fail("field " + (field >>> 3) + " beside tag and keys");
+                fail("field " + (field >>> 3) + " in addition to tag and keys");
             } else {
                 systemField();
             }

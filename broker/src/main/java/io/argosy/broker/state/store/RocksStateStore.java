@@ -338,7 +338,7 @@ public final class RocksStateStore implements StateStore {
         Path aside = files.setAside(damage.clock().instant());
         log.error(
                 "the state store was corrupt: its files were moved aside, and it is being rebuilt from the"
-                        + " log or from another replica folder={} aside={} detail={}",
+                        + " log or from another replica directory={} aside={} detail={}",
                 files.path(),
                 aside,
                 why);
@@ -401,7 +401,7 @@ public final class RocksStateStore implements StateStore {
         boolean rebuilt = damage.canBeRebuilt().getAsBoolean();
         log.error(
                 "state store files are corrupt: this replica stops itself on purpose, with exit code {}."
-                        + " {} folder={}",
+                        + " {} directory={}",
                 FatalErrorHandler.STATE_DAMAGED,
                 rebuilt
                         ? "Start it again: it moves the files aside and rebuilds the state from its log or from"
@@ -414,7 +414,7 @@ public final class RocksStateStore implements StateStore {
                 files.recordCorruption(String.valueOf(found.getMessage()));
             } catch (IOException e) {
                 found.addSuppressed(e);
-                log.error("cannot record the corruption for the next start folder={}", files.path(), e);
+                log.error("cannot record the corruption for the next start directory={}", files.path(), e);
             }
         }
         damage.onCorruption().accept(found);

@@ -166,7 +166,7 @@ public final class BrokerSessions implements AutoCloseable {
                                 MessagingServiceGrpc.getNotifyClientTerminationMethod(),
                                 request.build(),
                                 identity,
-                                "saying good-bye",
+                                "closing the session",
                                 Duration.ofSeconds(1),
                                 NotifyClientTerminationResponse::getStatus)
                         .exceptionally(failure -> {

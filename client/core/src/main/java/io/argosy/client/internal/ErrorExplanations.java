@@ -40,7 +40,7 @@ final class ErrorExplanations {
                         + " (argosy: --tls-ca FILE), or skip server verification (argosy: --tls-insecure)";
             }
             if (text.contains("first received frame was not settings") || text.contains("http/1")) {
-                return server + " does not speak the client protocol" + (tls ? "" : " in plain text")
+                return server + " does not support the client protocol" + (tls ? "" : " in plain text")
                         + "; the port may belong to another service" + (tls ? "" : " or require TLS");
             }
             if (cause instanceof ConnectException) {

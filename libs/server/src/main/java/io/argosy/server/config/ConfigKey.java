@@ -11,8 +11,10 @@ import java.util.regex.Pattern;
  * @param name the dotted name with camelCase parts, such as {@code raft.electionMin}
  * @param defaultValue the default, or empty if the key is required
  * @param doc a one-line description, including the effect of values that are too small or too large
+ * @param formerName the name in older versions, which is still accepted but not documented
  */
-public record ConfigKey<T>(String name, ConfigValueType<T> type, Optional<T> defaultValue, String doc) {
+public record ConfigKey<T>(
+        String name, ConfigValueType<T> type, Optional<T> defaultValue, String doc, Optional<String> formerName) {
 
     private static final Pattern NAME = Pattern.compile("[a-z][a-zA-Z0-9]*(\\.[a-z][a-zA-Z0-9]*)*");
     private static final Pattern HUMP = Pattern.compile("([a-z0-9])([A-Z])");
@@ -24,15 +26,24 @@ public record ConfigKey<T>(String name, ConfigValueType<T> type, Optional<T> def
     }
 
     public static <T> ConfigKey<T> of(String name, ConfigValueType<T> type, T defaultValue, String doc) {
-        return new ConfigKey<>(name, type, Optional.of(defaultValue), doc);
+        return new ConfigKey<>(name, type, Optional.of(defaultValue), doc, Optional.empty());
     }
 
     public static <T> ConfigKey<T> required(String name, ConfigValueType<T> type, String doc) {
-        return new ConfigKey<>(name, type, Optional.empty(), doc);
+        return new ConfigKey<>(name, type, Optional.empty(), doc, Optional.empty());
+    }
+
+    /** Returns this key with a former name. */
+    public ConfigKey<T> formerly(String former) {
+        return new ConfigKey<>(name, type, defaultValue, doc, Optional.of(former));
     }
 
     /** Returns the environment variable name, such as {@code ARGOSY_RAFT_ELECTION_MIN} for {@code raft.electionMin}. */
     public String variable() {
+        return variable(name);
+    }
+
+    static String variable(String name) {
         return ConfigSources.VARIABLE_PREFIX
                 + HUMP.matcher(name).replaceAll("$1_$2").replace('.', '_').toUpperCase(Locale.ROOT);
     }

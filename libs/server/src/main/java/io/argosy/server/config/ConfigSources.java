@@ -12,7 +12,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The sources of configuration values. In increasing precedence: default, file, environment, flags.
+ * The sources of configuration values. In increasing precedence: default, file, environment, flags. If a key is set
+ * under both its name and its former name, in any sources, the two values must be equal.
  *
  * @param file the parsed YAML file, if any
  * @param environment the process environment; only variables that start with {@link #VARIABLE_PREFIX} are used
@@ -51,6 +52,9 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
     private final class KeyResolver {
 
         private final Map<String, ConfigKey<?>> keysByName = new TreeMap<>();
+        /** Maps every accepted name, current or former, to the current name. */
+        private final Map<String, String> currentNames = new TreeMap<>();
+
         private final Map<String, RawValue> rawByName = new LinkedHashMap<>();
         private final List<String> problems = new ArrayList<>();
 
@@ -59,11 +63,13 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
                 if (keysByName.put(key.name(), key) != null) {
                     throw new IllegalArgumentException("key " + key.name() + " is declared twice");
                 }
+                currentNames.put(key.name(), key.name());
+                key.formerName().ifPresent(former -> currentNames.put(former, key.name()));
             }
         }
 
         ResolvedConfig bind() {
-            file.ifPresent(yaml -> problems.addAll(yaml.flatten(keysByName.keySet(), this::take)));
+            file.ifPresent(yaml -> problems.addAll(yaml.flatten(currentNames.keySet(), this::take)));
             readEnvironment();
             flags.forEach(this::readFlag);
             Map<ConfigKey<?>, Setting> settings = new LinkedHashMap<>();
@@ -75,7 +81,7 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
         }
 
         private void take(String name, RawValue raw) {
-            if (keysByName.containsKey(name)) {
+            if (currentNames.containsKey(name)) {
                 rawByName.put(name, raw);
             } else {
                 problems.add(raw.origin() + ": unknown key '" + name + "'" + hint(name));
@@ -88,8 +94,8 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
          * another process or a launcher.
          */
         private void readEnvironment() {
-            Map<String, String> namesByVariable =
-                    keysByName.values().stream().collect(Collectors.toMap(ConfigKey::variable, ConfigKey::name));
+            Map<String, String> namesByVariable = currentNames.keySet().stream()
+                    .collect(Collectors.toMap(name -> ConfigKey.variable(name), name -> name));
             new TreeMap<>(environment).forEach((variable, text) -> {
                 if (!variable.startsWith(VARIABLE_PREFIX) || InjectedEnvVarDetector.matches(variable, text)) {
                     return;
@@ -99,8 +105,10 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
                     rawByName.put(name, new RawValue(text, variable));
                 } else if (!variable.equals(COMPOSE_HOST)) {
                     nearest(variable, namesByVariable.keySet(), 2)
+                            .map(namesByVariable::get)
+                            .map(currentNames::get)
                             .ifPresent(similar -> problems.add("environment: unknown variable '" + variable
-                                    + "'; did you mean '" + similar + "'?"));
+                                    + "'; did you mean '" + ConfigKey.variable(similar) + "'?"));
                 }
             });
         }
@@ -116,15 +124,18 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
         }
 
         private <T> Optional<Setting> setting(ConfigKey<T> key) {
-            RawValue raw = rawByName.get(key.name());
-            if (raw != null) {
-                try {
-                    return Optional.of(new Setting(key.type().read(raw.text()), raw.text(), raw.origin()));
-                } catch (IllegalArgumentException e) {
-                    problems.add(raw.origin() + ": " + key.name() + ": " + e.getMessage() + " (allowed: "
-                            + key.type().allowed() + ")");
-                }
-                return Optional.empty();
+            Optional<Setting> current = parse(key, key.name());
+            Optional<String> formerName = key.formerName().filter(rawByName::containsKey);
+            Optional<Setting> former = formerName.flatMap(name -> parse(key, name));
+            if (current.isPresent()
+                    && former.isPresent()
+                    && !current.get().value().equals(former.get().value())) {
+                problems.add(current.get().origin() + ": " + key.name()
+                        + " has a different value under its former name " + formerName.orElseThrow() + " ("
+                        + former.get().origin() + "): use only one of the two names");
+            }
+            if (rawByName.containsKey(key.name()) || formerName.isPresent()) {
+                return current.or(() -> former);
             }
             if (key.defaultValue().isEmpty()) {
                 problems.add("key '" + key.name() + "' must be set, in the file, as " + key.variable() + " or with --"
@@ -133,9 +144,23 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
             return key.defaultValue().map(value -> new Setting(value, key.type().write(value), DEFAULT_ORIGIN));
         }
 
+        private Optional<Setting> parse(ConfigKey<?> key, String name) {
+            RawValue raw = rawByName.get(name);
+            if (raw == null) {
+                return Optional.empty();
+            }
+            try {
+                return Optional.of(new Setting(key.type().read(raw.text()), raw.text(), raw.origin()));
+            } catch (IllegalArgumentException e) {
+                problems.add(raw.origin() + ": " + name + ": " + e.getMessage() + " (allowed: "
+                        + key.type().allowed() + ")");
+                return Optional.empty();
+            }
+        }
+
         private String hint(String name) {
-            return nearest(name, keysByName.keySet(), Math.max(2, name.length() / 3))
-                    .map(similar -> "; did you mean '" + similar + "'?")
+            return nearest(name, currentNames.keySet(), Math.max(2, name.length() / 3))
+                    .map(similar -> "; did you mean '" + currentNames.get(similar) + "'?")
                     .orElse("");
         }
     }

@@ -97,7 +97,7 @@ public record SecretFileChecker(Path file, Map<String, String> environment) {
             shortener.finish();
             return shortener.deflate(new byte[BYTES_MIN]) < BYTES_MIN
                     ? Optional.of("the cluster secret in " + file + " repeats itself and is easy to guess:"
-                            + " 'argosy cluster secret --new FILE' makes a good one")
+                            + " 'argosy cluster secret --new FILE' generates a strong secret")
                     : Optional.empty();
         } finally {
             shortener.end();

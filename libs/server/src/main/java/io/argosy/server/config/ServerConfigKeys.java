@@ -35,10 +35,11 @@ public final class ServerConfigKeys {
             "PEM certificate of the CA that signs client certificates. The name in a client certificate"
                     + " identifies the user");
     public static final ConfigKey<Boolean> CLIENT_CLASSIC = ConfigKey.of(
-            "client.classic",
-            ConfigValueType.bool(),
-            true,
-            "Whether the client port also accepts RocketMQ remoting clients (rocketmq-client)");
+                    "client.remoting",
+                    ConfigValueType.bool(),
+                    true,
+                    "Whether the client port also accepts RocketMQ remoting clients (rocketmq-client)")
+            .formerly("client.classic");
     public static final ConfigKey<Optional<Path>> PEER_TLS_CERTIFICATE = file(
             "peer.tlsCertificate",
             "PEM certificate chain for connections between servers. It must allow server and client"
@@ -47,8 +48,10 @@ public final class ServerConfigKeys {
     public static final ConfigKey<Optional<Path>> PEER_TLS_KEY =
             file("peer.tlsKey", "Unencrypted RSA or EC private key for peer.tlsCertificate, in PEM format");
     public static final ConfigKey<Optional<Path>> PEER_TLS_AUTHORITY = file(
-            "peer.tlsAuthority",
-            "PEM certificate of the CA that must have signed the certificates of other servers and of the" + " CLI");
+                    "peer.tlsCa",
+                    "PEM certificate of the CA that must have signed the certificates of other servers and of the"
+                            + " CLI")
+            .formerly("peer.tlsAuthority");
     public static final ConfigKey<String> OPS_HOST = ConfigKey.of(
             "ops.host",
             HOST,
@@ -65,7 +68,7 @@ public final class ServerConfigKeys {
             "peer.tls",
             ConfigValueType.oneOf(TlsUse.class),
             TlsUse.REQUIRED,
-            "Servers always use TLS with each other. If peer.tlsAuthority is set, 'preferred' also accepts"
+            "Servers always use TLS with each other. If peer.tlsCa is set, 'preferred' also accepts"
                     + " self-generated certificates, for use during a migration");
 
     private ServerConfigKeys() {}
@@ -101,7 +104,7 @@ public final class ServerConfigKeys {
         }
         if (isPartlySet(config, List.of(PEER_TLS_CERTIFICATE, PEER_TLS_KEY, PEER_TLS_AUTHORITY))) {
             conflicts.add(config.conflict(
-                    "peer.tlsCertificate, peer.tlsKey and peer.tlsAuthority must be set together",
+                    "peer.tlsCertificate, peer.tlsKey and peer.tlsCa must be set together",
                     PEER_TLS_CERTIFICATE,
                     PEER_TLS_KEY,
                     PEER_TLS_AUTHORITY));

@@ -39,7 +39,7 @@ public final class DiskChecks {
     private static final Set<String> IN_MEMORY = Set.of("tmpfs", "ramfs");
     private static final Pattern UNSURE = Pattern.compile("overlay|nfs.*|cifs|smb.*|9p|virtiofs|fuse.*");
     private static final Pattern NO_BARRIER = Pattern.compile("\\b(nobarrier|barrier=0)\\b");
-    private static final String MOVE = "set dataFolder to a directory on a local disk with ext4 or xfs";
+    private static final String MOVE = "set dataDir to a directory on a local disk with ext4 or xfs";
 
     private final LinuxSystemInfo machine;
     private final Path folder;
@@ -188,7 +188,7 @@ public final class DiskChecks {
         }
         Collections.sort(nanos);
         long p99 = nanos.get((int) Math.ceil(nanos.size() * 0.99) - 1);
-        String fix = "set dataFolder to a directory on a faster disk, or on one that no other program keeps busy";
+        String fix = "set dataDir to a directory on a faster disk, or on one that no other program keeps busy";
         return SystemCheckResult.fine(FSYNC, String.format(Locale.ROOT, "p99 of %.1f ms", p99 / 1e6), wanted)
                 .problemIf(
                         p99 >= harmful.toNanos(), "above half of raft.electionMin, the leader changes under load", fix)

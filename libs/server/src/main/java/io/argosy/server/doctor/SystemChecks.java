@@ -182,7 +182,7 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
         // as missing only on a systemd host where all processes are visible.
         return machine.has("run/systemd/system") && machine.has("proc/1/comm")
                 ? SystemCheckResult.fine(check, "kept by no service", wanted)
-                        .adviceIf(true, "replicas distrust a clock that is 5 s off", "sudo timedatectl set-ntp true")
+                        .adviceIf(true, "replicas ignore a clock that is 5 s off", "sudo timedatectl set-ntp true")
                 : SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, wanted);
     }
 
@@ -191,7 +191,9 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
                 "net.core.somaxconn",
                 "1024 or more",
                 (count, it) -> it.adviceIf(
-                        count < 1024, "after a fail-over all clients connect at once, and wait", set(it, "4096")));
+                        count < 1024,
+                        "connections are delayed when all clients reconnect after a failover",
+                        set(it, "4096")));
     }
 
     private SystemCheckResult sendBuffer() {

@@ -231,7 +231,7 @@ final class RequestFlowController implements Http2LocalFlowController {
     private ChannelHandlerContext context() {
         ChannelHandlerContext current = context;
         if (current == null) {
-            throw new IllegalStateException("a request came before the connection was there");
+            throw new IllegalStateException("a request arrived before the connection was established");
         }
         return current;
     }

@@ -88,7 +88,7 @@ public final class EndTransactionHandler {
         request.call(MessagingServiceGrpc.getEndTransactionMethod(), clientId, end, TIMEOUT, response -> {
             if (response.getStatus().getCode() != Code.OK) {
                 log.debug(
-                        "a transaction did not end as its producer said messageId={} reason={}",
+                        "cannot commit or roll back a transaction as its producer requested messageId={} reason={}",
                         messageId,
                         response.getStatus().getMessage());
             }

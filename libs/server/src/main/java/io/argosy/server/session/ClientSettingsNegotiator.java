@@ -139,9 +139,9 @@ public final class ClientSettingsNegotiator {
 
     private static Optional<String> checkLimits(Subscription wanted) {
         if (wanted.getSubscriptionsCount() > SUBSCRIPTIONS_MAX) {
-            return Optional.of(
-                    "one consumer can subscribe to " + SUBSCRIPTIONS_MAX + " topics at most, and this one wants "
-                            + wanted.getSubscriptionsCount() + ": divide them among several");
+            return Optional.of("one consumer can subscribe to " + SUBSCRIPTIONS_MAX
+                    + " topics at most, but this consumer subscribes to " + wanted.getSubscriptionsCount()
+                    + ": divide them among several consumers");
         }
         int characters = wanted.getSubscriptionsList().stream()
                 .mapToInt(entry -> entry.getExpression().getExpression().length())
@@ -149,8 +149,8 @@ public final class ClientSettingsNegotiator {
         return characters <= FILTER_CHARACTERS_MAX
                 ? Optional.empty()
                 : Optional.of("the filters of one consumer can have " + FILTER_CHARACTERS_MAX
-                        + " characters together at most, and those of this one have " + characters
-                        + ": divide its subscriptions among several");
+                        + " characters in total, but this consumer's filters have " + characters
+                        + ": divide its subscriptions among several consumers");
     }
 
     /**

@@ -27,8 +27,9 @@ final class ResolvedConfigTest {
             ConfigValueType.duration(Duration.ofMillis(50), Duration.ofMinutes(1)),
             Duration.ofMillis(300),
             "Shortest election timeout");
-    private static final ConfigKey<Long> CACHE =
-            ConfigKey.of("log.cache", ConfigValueType.bytes(1 << 20, 1L << 40), 64L << 20, "Cache");
+    private static final ConfigKey<Long> CACHE = ConfigKey.of(
+                    "log.cache", ConfigValueType.bytes(1 << 20, 1L << 40), 64L << 20, "Cache")
+            .formerly("memory.oldCache");
     private static final ConfigKey<Integer> ID =
             ConfigKey.required("replica.id", ConfigValueType.integer(1, 1023), "Id");
     private static final ConfigKey<SortedMap<Integer, HostPort>> PEERS = ConfigKey.of(
@@ -328,6 +329,38 @@ final class ResolvedConfigTest {
         assertThatThrownBy(() -> ServerArguments.parse(List.of("start", "--config")))
                 .hasMessageContaining("argument 'start' not understood")
                 .hasMessageContaining("--config: value missing");
+    }
+
+    @Test
+    void formerNameIsAcceptedInEverySourceWithTheUsualPrecedence() {
+        Optional<YamlFile> file =
+                sources("replica.id: 1\nmemory: {oldCache: 1MiB}").file();
+        Map<String, String> variables = Map.of("ARGOSY_MEMORY_OLD_CACHE", "2MiB");
+
+        assertThat(new ConfigSources(file, Map.of(), List.of()).load(KEYS).get(CACHE))
+                .isEqualTo(1L << 20);
+        assertThat(new ConfigSources(file, variables, List.of()).load(KEYS).get(CACHE))
+                .isEqualTo(2L << 20);
+        assertThat(new ConfigSources(file, variables, List.of("memory.oldCache=3MiB"))
+                        .load(KEYS)
+                        .changed())
+                .contains("log.cache=3MiB (flag --memory.oldCache)");
+        assertProblems(
+                "replica.id: 1\nmemory.oldCach: 1MiB",
+                "broker.yaml:2:17: unknown key 'memory.oldCach'; did you mean 'log.cache'?");
+    }
+
+    @Test
+    void currentAndFormerNameMustHaveEqualValues() {
+        Optional<YamlFile> file =
+                sources("replica.id: 1\nmemory.oldCache: 1GiB").file();
+
+        assertThat(new ConfigSources(file, Map.of(), List.of("log.cache=1024MiB"))
+                        .load(KEYS)
+                        .get(CACHE))
+                .isEqualTo(1L << 30);
+        assertThatThrownBy(() -> new ConfigSources(file, Map.of(), List.of("log.cache=2GiB")).load(KEYS))
+                .hasMessageContainingAll("flag --log.cache", "former name memory.oldCache (broker.yaml:2:18)");
     }
 
     private static ConfigSources sources(String yaml) {

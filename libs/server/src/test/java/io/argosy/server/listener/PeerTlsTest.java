@@ -363,7 +363,7 @@ class PeerTlsTest {
                 .satisfies(failure -> assertThat(codeOf(failure))
                         .as("other replicas are tried")
                         .isEqualTo(Status.Code.UNAVAILABLE))
-                .hasMessageContaining("belongs to this cluster, and does not now");
+                .hasMessageContaining("no longer presents a certificate of this cluster");
         assertThat(passOn(new Member(OLD), port))
                 .as("it could be of the release before, which shows no mark there")
                 .startsWith("TLS");

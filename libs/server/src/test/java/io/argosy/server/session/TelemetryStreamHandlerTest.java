@@ -408,10 +408,10 @@ final class TelemetryStreamHandlerTest {
         assertThat(most.answer(0).getStatus().getCode()).isEqualTo(Code.OK);
         assertRefused(tooMany, Code.BAD_REQUEST);
         assertThat(tooMany.answer(0).getStatus().getMessage())
-                .contains("can subscribe to 4096 topics at most, and this one wants 4097");
+                .contains("can subscribe to 4096 topics at most, but this consumer subscribes to 4097");
         assertRefused(tooLong, Code.BAD_REQUEST);
         assertThat(tooLong.answer(0).getStatus().getMessage())
-                .contains("262144 characters together at most, and those of this one have 266240");
+                .contains("262144 characters in total, but this consumer's filters have 266240");
     }
 
     private static Settings subscribing(int topics, String expression) {

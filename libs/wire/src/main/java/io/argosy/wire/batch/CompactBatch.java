@@ -215,7 +215,7 @@ public final class CompactBatch {
     private CheckResult checkMeta() {
         if (isPending() && !hasValidTimes()) {
             return new CheckResult.Invalid(
-                    "the times in a batch are cut short, or more than " + DUE_WITHIN_MILLIS + " ms apart");
+                    "the times in a batch are truncated, or more than " + DUE_WITHIN_MILLIS + " ms apart");
         }
         VarintReader meta = new VarintReader(bytes, start + HEADER_BYTES, timesPosition());
         meta.skip(meta.next());

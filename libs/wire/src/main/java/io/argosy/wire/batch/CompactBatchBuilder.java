@@ -147,7 +147,7 @@ public final class CompactBatchBuilder {
 
     private byte[] ensureSpace(int length) {
         if (count == CompactBatch.COUNT_MAX || length > CompactBatch.BODIES_BYTES_MAX - bodiesBytes) {
-            throw new IllegalStateException("no room for " + length + " bytes in a batch of " + count + " messages");
+            throw new IllegalStateException("no space for " + length + " bytes in a batch of " + count + " messages");
         }
         if (length > bodies.length - bodiesBytes) {
             bodies = Arrays.copyOf(bodies, Math.max(bodiesBytes + length, bodies.length * 2));

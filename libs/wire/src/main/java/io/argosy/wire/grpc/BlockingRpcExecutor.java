@@ -172,7 +172,7 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
         try {
             call.close(status, new Metadata());
         } catch (IllegalStateException e) {
-            log.debug("it had its answer before it failed", e);
+            log.debug("the handler failed after it had responded", e);
         }
     }
 

@@ -97,7 +97,7 @@ public final class PeerTls {
         try {
             return new PeerTls(keys, Optional.empty(), TlsUse.REQUIRED, random);
         } catch (IOException | GeneralSecurityException e) {
-            throw new IllegalStateException("this JVM cannot speak TLS", e);
+            throw new IllegalStateException("this JVM does not support TLS", e);
         }
     }
 
@@ -145,7 +145,7 @@ public final class PeerTls {
             keys = make(changed, issued);
             secrets = changed;
         } catch (IOException | GeneralSecurityException e) {
-            throw new IllegalStateException("certificates cannot be used that were good before", e);
+            throw new IllegalStateException("previously valid certificates cannot be used", e);
         }
     }
 
@@ -321,7 +321,7 @@ public final class PeerTls {
                 throw SecretBoundCertificates.rejection(
                         Status.UNAVAILABLE,
                         "the server at " + server
-                                + " has shown before that it belongs to this cluster, and does not now; if it went back to an older"
+                                + " no longer presents a certificate of this cluster; if it was downgraded to an older"
                                 + " version, restart this server");
             }
         }

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
 
     private static final String TLS_ONLY = "this port takes TLS only: it is for the servers of a cluster and for"
-            + " 'argosy', and not for clients. A program that speaks no TLS here is too old";
+            + " 'argosy', and not for clients. A server or CLI that connects without TLS must be upgraded";
 
     private static final int REASON_CHARS_MAX = 300;
 

@@ -58,7 +58,7 @@ final class PeerTrustManager extends BaseTrustManager {
                 authority.checkServerTrusted(
                         chain,
                         keyType,
-                        engine.orElseThrow(() -> new CertificateException("it is unclear who was dialed")));
+                        engine.orElseThrow(() -> new CertificateException("the address of the peer is unknown")));
             } catch (CertificateException e) {
                 throw rejection(e);
             }
@@ -67,7 +67,7 @@ final class PeerTrustManager extends BaseTrustManager {
 
     private static CertificateException rejection(CertificateException why) {
         return SecretBoundCertificates.rejection(
-                Status.UNAUTHENTICATED, PeerCertificateError.REFUSED + " peer.tlsAuthority here: " + why.getMessage());
+                Status.UNAUTHENTICATED, PeerCertificateError.REFUSED + " peer.tlsCa here: " + why.getMessage());
     }
 
     /** Lists the accepted issuers, so that a caller with two certificates knows which certificate to present. */

@@ -80,7 +80,7 @@ final class SecretBoundCertificates {
             throw rejection(
                     Status.UNIMPLEMENTED,
                     "the other side shows no certificate of this cluster: it is not a server, or this is its"
-                            + " client port, or it requires certificates from a CA (peer.tlsAuthority)");
+                            + " client port, or it requires certificates from a CA (peer.tlsCa)");
         }
         if (!isMarked(chain[0])) {
             throw rejection(Status.UNAUTHENTICATED, "the cluster secrets of the two sides differ");

@@ -59,7 +59,7 @@ public record ServerTlsConfig(
             Optional<String> rejection = shown.rejection(Optional.empty());
             rejection.ifPresent(why -> warnings.add("other servers reject the certificate in " + file
                     + " (peer.tlsCertificate), because it is not valid for the CA in " + shown.authority()
-                    + " (peer.tlsAuthority): " + why));
+                    + " (peer.tlsCa): " + why));
             for (String host : rejection.isPresent() ? List.<String>of() : forPeers) {
                 shown.rejection(Optional.of(host))
                         .ifPresent(why -> warnings.add("other servers reject the certificate in " + file

@@ -190,7 +190,7 @@ class PeerCertificateAuthorityTest {
         PeerCredentials own = marked();
         PeerCredentials strict = issued(TlsUse.REQUIRED);
 
-        assertThatThrownBy(() -> ask(strict, own)).hasStackTraceContaining("peer.tlsAuthority");
+        assertThatThrownBy(() -> ask(strict, own)).hasStackTraceContaining("peer.tlsCa");
         assertThatThrownBy(() -> ask(own, strict)).hasStackTraceContaining("no certificate of this cluster");
     }
 

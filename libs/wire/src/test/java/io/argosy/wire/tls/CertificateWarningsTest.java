@@ -84,7 +84,7 @@ final class CertificateWarningsTest {
         assertThat(forPeers(own).warnings(List.of("broker-1", "broker-2"), List.of()))
                 .singleElement()
                 .asString()
-                .contains("is not valid for the CA in " + trusted + " (peer.tlsAuthority)");
+                .contains("is not valid for the CA in " + trusted + " (peer.tlsCa)");
     }
 
     /** Servers call each other with the same certificate. */

@@ -126,7 +126,8 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
                 .put("risesInMillis", seen.getFeatureRiseMillis());
         body.set("replicas", REPLICAS.array(replicas));
         OutputFields<Feature> features = new OutputFields<Feature>()
-                .both("FEATURE", "name", Feature::label)
+                .json("name", Feature::jsonName)
+                .column("FEATURE", Feature::label, ColumnLayout.PLAIN.wrapped())
                 .both("LEVEL", "level", Feature::level)
                 .json("on", feature -> feature.level() <= inForce)
                 .column("STATE", feature -> feature.level() <= inForce ? "on" : "off");
@@ -160,8 +161,8 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
             .both("REPLICA", "replicaId", ReplicaFeatureLevel::id)
             .both("VERSION", "version", ReplicaFeatureLevel::version, ColumnLayout.PLAIN.leftOut(1))
             .json("level", ReplicaFeatureLevel::level)
-            .column("KNOWS", replica -> replica.level == 0 ? "?" : replica.level)
-            .both("HOLDS UP THE REST", "problem", ReplicaFeatureLevel::problem, ColumnLayout.PLAIN.wrapped());
+            .column("SUPPORTS", replica -> replica.level == 0 ? "?" : replica.level)
+            .both("PROBLEM", "problem", ReplicaFeatureLevel::problem, ColumnLayout.PLAIN.wrapped());
 
     private static String next(DescribeReplicaResponse seen) {
         long millis = seen.getFeatureRiseMillis();

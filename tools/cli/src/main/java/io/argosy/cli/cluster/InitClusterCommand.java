@@ -167,7 +167,7 @@ final class InitClusterCommand extends OfflineCommand implements Runnable {
                 "# Empty hosts create the broker group only in the hour after this time. Do not update it.",
                 "bootstrap.at: " + now,
                 "namesrv: " + yaml(nameServers),
-                "dataFolder: " + yaml(dataDirectory.resolve("broker-" + group).toString()),
+                "dataDir: " + yaml(dataDirectory.resolve("broker-" + group).toString()),
                 "secretFile: " + yaml(configDirectory.resolve(SECRET_FILE).toString()),
                 "# Clients on other machines need a user: argosy user create NAME",
                 "client.openTo: this-machine",

@@ -18,7 +18,7 @@ import picocli.CommandLine.Parameters;
             "The configured level is restored when the time given with --for has passed, or when the"
                     + " replica restarts."
         },
-        footer = "argosy raft log-level debug --replica 2 --of raft --for 10m")
+        footer = "argosy raft log-level debug --replica 2 --component raft --for 10m")
 final class LogLevelCommand extends SingleReplicaCommand {
 
     /** The logging levels, in lower case as on the command line. */
@@ -34,8 +34,8 @@ final class LogLevelCommand extends SingleReplicaCommand {
     private Level level = Level.info;
 
     @Option(
-            names = "--of",
-            paramLabel = "PART",
+            names = "--component",
+            paramLabel = "NAME",
             description = "Component whose log level to change, such as leases or raft (default: all components). If"
                     + " you pass an unknown name, the command lists the valid names")
     private String part = "";

@@ -59,7 +59,7 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
     @Option(
             names = "--data",
             required = true,
-            paramLabel = "FOLDER",
+            paramLabel = "DIR",
             description = "Data directory of a stopped surviving replica. Repeat the option for each survivor")
     private List<Path> folders = List.of();
 

@@ -183,9 +183,10 @@ final class ConfigSchema {
                     Setting.of(
                             "if-all-fail",
                             ValueType.choice(Map.of(
-                                    "wait", IfAllFail.IF_ALL_FAIL_WAIT,
-                                    "go-on", IfAllFail.IF_ALL_FAIL_GO_ON,
-                                    "default", IfAllFail.IF_ALL_FAIL_UNSPECIFIED)),
+                                            "wait", IfAllFail.IF_ALL_FAIL_WAIT,
+                                            "continue", IfAllFail.IF_ALL_FAIL_GO_ON,
+                                            "default", IfAllFail.IF_ALL_FAIL_UNSPECIFIED))
+                                    .exportedAs("continue", "go-on"),
                             ConfigureGroupRequest::getIfAllFail,
                             ConfigureGroupRequest.Builder::setIfAllFail),
                     Setting.since(

@@ -82,6 +82,13 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
         return new ValueType<>(false, items -> parser.apply(items.get(0)), formatter);
     }
 
+    /** Also accepts the former spelling of a word, and exports that spelling, which scripts and older CLIs expect. */
+    ValueType<V> exportedAs(String word, String former) {
+        return scalar(
+                text -> parser.apply(List.of(text.equalsIgnoreCase(former) ? word : text)),
+                formatter.andThen(node -> node.asText().equals(word) ? TextNode.valueOf(former) : node));
+    }
+
     static ValueType<Integer> count(int min, int max) {
         return scalar(
                 text -> (int) parseNumber(text, min, max, "a whole number from " + min + " to " + max),

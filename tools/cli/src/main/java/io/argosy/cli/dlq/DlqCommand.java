@@ -48,7 +48,7 @@ public final class DlqCommand extends ParentCommand {
             name = "list",
             description = {
                 "Lists the consumer groups that have dead-letter messages.",
-                "The LETTERS column counts all stored dead-letter messages. WAITING counts the messages"
+                "The MESSAGES column counts all stored dead-letter messages. WAITING counts the messages"
                         + " that have not been redriven. FAILED AGAIN counts the WAITING messages that were redriven"
                         + " earlier and then failed again."
             },

@@ -30,7 +30,7 @@ final class DeleteGroupCommand extends MultiBrokerGroupCommand {
     @Parameters(paramLabel = "GROUP", description = "Name of the consumer group")
     private String name = "";
 
-    @Option(names = "--for-good", description = "Delete permanently, so that the consumer group cannot be restored")
+    @Option(names = "--permanent", description = "Delete permanently, so that the consumer group cannot be restored")
     private boolean forGood;
 
     @Mixin

@@ -67,7 +67,7 @@ final class ExplainGroupCommand extends ClusterClientCommand implements Callable
     private Duration measured = SAMPLE_INTERVAL;
 
     @Option(
-            names = "--late",
+            names = "--lag-threshold",
             paramLabel = "DURATION",
             description = "Lag threshold, as a message age. The command predicts when the oldest unread message will"
                     + " reach this age (default: 15m)")
@@ -78,7 +78,7 @@ final class ExplainGroupCommand extends ClusterClientCommand implements Callable
 
     @Override
     public Integer call() {
-        CommandFailure.usageIf(late.toSeconds() < 1, "--late must be 1s or more");
+        CommandFailure.usageIf(late.toSeconds() < 1, "--lag-threshold must be 1s or more");
         try (AdminClient admin = common.admin()) {
             var described = read(admin, new DescribeGroup(name)).merged();
             List<Group> groups = admin.groups();

@@ -27,9 +27,14 @@ import picocli.CommandLine.Parameters;
 final class GroupSettingsCommands {
 
     private static final Map<String, IfAllFail> IF_ALL_FAIL = Map.of(
-            "wait", IfAllFail.IF_ALL_FAIL_WAIT,
-            "go-on", IfAllFail.IF_ALL_FAIL_GO_ON,
-            "default", IfAllFail.IF_ALL_FAIL_UNSPECIFIED);
+            "wait",
+            IfAllFail.IF_ALL_FAIL_WAIT,
+            "continue",
+            IfAllFail.IF_ALL_FAIL_GO_ON,
+            "go-on",
+            IfAllFail.IF_ALL_FAIL_GO_ON,
+            "default",
+            IfAllFail.IF_ALL_FAIL_UNSPECIFIED);
 
     private GroupSettingsCommands() {}
 
@@ -84,10 +89,10 @@ final class GroupSettingsCommands {
 
         @Option(
                 names = "--if-all-fail",
-                paramLabel = "WHAT",
+                paramLabel = "POLICY",
                 description = "What the consumer group does when every delivery has failed for 30 seconds, as in a"
                         + " database outage. With 'wait', the consumer group backs off: it receives one message"
-                        + " every 10 seconds, and no message is dead-lettered. With 'go-on', it keeps retrying and"
+                        + " every 10 seconds, and no message is dead-lettered. With 'continue', it keeps retrying and"
                         + " dead-lettering as usual. The value 'default' selects 'wait', unless you have set"
                         + " --attempts for the consumer group")
         private @Nullable String ifAllFail;
@@ -127,7 +132,7 @@ final class GroupSettingsCommands {
             if (ifAllFail != null) {
                 CommandFailure.usageIf(
                         !IF_ALL_FAIL.containsKey(ifAllFail),
-                        "invalid --if-all-fail '" + ifAllFail + "': use wait, go-on or default");
+                        "invalid --if-all-fail '" + ifAllFail + "': use wait, continue or default");
                 request.setIfAllFail(IF_ALL_FAIL.getOrDefault(ifAllFail, IfAllFail.IF_ALL_FAIL_UNSPECIFIED));
             }
             if (ackTimeout != null) {

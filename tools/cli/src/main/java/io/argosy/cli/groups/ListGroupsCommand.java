@@ -90,7 +90,7 @@ public final class ListGroupsCommand extends ClusterClientCommand implements Cal
     private boolean watch;
 
     @Option(
-            names = "--late",
+            names = "--lag-threshold",
             paramLabel = "DURATION",
             description = "Predict when each consumer group's oldest unread message will reach this age. The"
                     + " prediction uses two samples taken 3 seconds apart")
@@ -109,10 +109,10 @@ public final class ListGroupsCommand extends ClusterClientCommand implements Cal
 
     @Override
     public Integer call() {
-        CommandFailure.usageIf(late != null && late.toSeconds() < 1, "--late must be 1s or more");
+        CommandFailure.usageIf(late != null && late.toSeconds() < 1, "--lag-threshold must be 1s or more");
         CommandFailure.usageIf(
                 deleted && (watch || order != null || late != null),
-                "--deleted cannot be combined with --watch, --sort or --late");
+                "--deleted cannot be combined with --watch, --sort or --lag-threshold");
         try (AdminClient admin = common.admin()) {
             if (watch) {
                 Optional<TerminalScreen> screen = common.screen();

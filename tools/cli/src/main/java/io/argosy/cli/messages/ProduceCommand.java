@@ -145,7 +145,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
 
     @Option(
             names = "--compress",
-            paramLabel = "HOW",
+            paramLabel = "CODEC",
             defaultValue = "none",
             description = "Compression for each batch of messages: none, lz4 or zstd (default: ${DEFAULT-VALUE})")
     private Compression compression = Compression.NONE;

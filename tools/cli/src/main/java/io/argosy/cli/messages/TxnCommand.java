@@ -26,7 +26,7 @@ public final class TxnCommand extends ParentCommand {
             name = "list",
             description = {
                 "Lists open transactions, oldest first.",
-                "The ASKED column counts the transaction status checks that the current leader has sent to"
+                "The CHECKS column counts the transaction status checks that the current leader has sent to"
                         + " producers. The NEXT column shows when the next check is due. A check is sent only when a"
                         + " producer is connected.",
                 "A transaction that has been open for more than 7 minutes is called parked. If the"

@@ -82,7 +82,7 @@ public final class GenerateMonitoringCommand extends ParentCommand {
             description = "Prints Prometheus alert rules. Save them to a file, and add that file to rule_files in"
                     + " prometheus.yml.",
             mixinStandardHelpOptions = true,
-            footer = "argosy generate alerts --late 5m")
+            footer = "argosy generate alerts --lag-threshold 5m")
     static final class Alerts implements Runnable {
 
         private static final String FILE = "alerts.yaml";
@@ -91,7 +91,7 @@ public final class GenerateMonitoringCommand extends ParentCommand {
         private final PrometheusJobOption job = new PrometheusJobOption();
 
         @Option(
-                names = "--late",
+                names = "--lag-threshold",
                 paramLabel = "DURATION",
                 description = "Lag threshold: maximum age of a consumer group's oldest unread message (default: 15m)."
                         + " The lag alert fires when the age has been above the threshold for 5 minutes. A second"
@@ -100,7 +100,7 @@ public final class GenerateMonitoringCommand extends ParentCommand {
 
         @Override
         public void run() {
-            CommandFailure.usageIf(late.toSeconds() < 1, "--late must be 1s or more");
+            CommandFailure.usageIf(late.toSeconds() < 1, "--lag-threshold must be 1s or more");
             job.print(AlertThresholdWriter.into(
                             text(),
                             limit -> limit == AlertThreshold.GROUP_LAG_SECONDS

@@ -298,7 +298,7 @@ public final class ProfileCommand extends ParentCommand {
         @Option(
                 names = "--dir",
                 required = true,
-                paramLabel = "FOLDER",
+                paramLabel = "DIR",
                 description = "Directory that contains the cluster's PID files")
         private Path folder = Path.of("");
 

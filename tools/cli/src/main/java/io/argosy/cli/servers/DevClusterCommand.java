@@ -67,7 +67,7 @@ public final class DevClusterCommand implements Runnable {
 
     @Option(
             names = {"-d", "--dir"},
-            paramLabel = "FOLDER",
+            paramLabel = "DIR",
             defaultValue = "argosy-dev",
             description = "Data directory (default: ${DEFAULT-VALUE})")
     private Path folder = Path.of("argosy-dev");

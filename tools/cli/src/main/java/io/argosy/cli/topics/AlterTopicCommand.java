@@ -39,7 +39,7 @@ final class AlterTopicCommand extends ClusterChangeCommand {
     private @Nullable Duration retention;
 
     @Option(
-            names = "--at-once",
+            names = "--immediately",
             description = "Apply a shorter --retention immediately instead of after one hour. Messages that are"
                     + " deleted as a result cannot be restored")
     private boolean atOnce;

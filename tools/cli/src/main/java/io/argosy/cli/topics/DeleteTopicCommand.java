@@ -48,7 +48,7 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
     private String name = "";
 
     @Option(
-            names = "--for-good",
+            names = "--permanent",
             description =
                     "Delete permanently, so that the topic cannot be restored and its disk space can be reclaimed")
     private boolean forGood;

@@ -18,7 +18,7 @@ final class FullLogPolicyOption {
 
     @Option(
             names = "--when-full",
-            paramLabel = "WHAT",
+            paramLabel = "POLICY",
             converter = Converter.class,
             completionCandidates = Completions.class,
             description = "What the broker does when the topic's unread messages exceed its reserve or share. '"

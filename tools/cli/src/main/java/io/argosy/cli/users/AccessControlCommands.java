@@ -122,7 +122,7 @@ public final class AccessControlCommands {
         CommandFailure.rejectIf(
                 counted.incomplete(),
                 "the list of missing permissions overflowed, so clients may lack permissions that it does"
-                        + " not show. Reset the list with 'argosy acl missing --forget' and let all clients run for"
+                        + " not show. Reset the list with 'argosy acl missing --clear' and let all clients run for"
                         + " a while. Alternatively, add" + anyway);
         // Clients with unknown access keys cause only a warning. Anyone can send a made-up key, and that must not
         // keep an operator from enabling access control.

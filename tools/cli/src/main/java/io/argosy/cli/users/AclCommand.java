@@ -246,7 +246,7 @@ public final class AclCommand extends ParentCommand {
             footer = "argosy acl missing")
     static final class ListMissing extends ClusterClientCommand implements Runnable {
         @Option(
-                names = "--forget",
+                names = "--clear",
                 description =
                         "Clear the list after printing it, for example after you have given clients their access keys")
         private boolean forget;
@@ -262,7 +262,7 @@ public final class AclCommand extends ParentCommand {
             if (counted.incomplete) {
                 common.note("warning: the list is incomplete, because clients lacked more permissions than the"
                         + " replicas can track. Grant the listed permissions, then "
-                        + (forget ? "run this command again" : "reset the list with 'argosy acl missing --forget'"));
+                        + (forget ? "run this command again" : "reset the list with 'argosy acl missing --clear'"));
             }
             if (forget) {
                 common.note("the list has been reset");

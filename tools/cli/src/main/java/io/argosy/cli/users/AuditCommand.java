@@ -22,8 +22,12 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
 
 /** {@code argosy audit}: shows the audit log. */
 @Command(
@@ -63,10 +67,11 @@ public final class AuditCommand extends ParentCommand {
         @Option(
                 names = "--kind",
                 paramLabel = "KIND",
+                converter = CategoryConverter.class,
                 description = {
-                    "Kind of events to list. 'changes' (default) lists all changes. 'rights' lists changes to"
+                    "Kind of events to list. 'changes' (default) lists all changes. 'permissions' lists changes to"
                             + " users, permissions, access control and namespaces.",
-                    "'reads' lists which users read messages from which topics. 'refusals' lists commands"
+                    "'reads' lists which users read messages from which topics. 'rejections' lists commands"
                             + " rejected for lack of permission.",
                     "'logins' lists requests that failed to authenticate because of a wrong secret or"
                             + " timestamp. 'all' lists every event"
@@ -76,24 +81,38 @@ public final class AuditCommand extends ParentCommand {
         /** The event categories that {@code --kind} accepts. */
         enum EventCategory {
             CHANGES,
-            RIGHTS,
+            PERMISSIONS,
             READS,
-            REFUSALS,
+            REJECTIONS,
             LOGINS,
             ALL;
 
             private List<NoteKind> told() {
                 return switch (this) {
                     case CHANGES -> List.of(NoteKind.NOTE_KIND_CHANGE, NoteKind.NOTE_KIND_RIGHTS);
-                    case RIGHTS -> List.of(NoteKind.NOTE_KIND_RIGHTS);
+                    case PERMISSIONS -> List.of(NoteKind.NOTE_KIND_RIGHTS);
                     case READS -> List.of(NoteKind.NOTE_KIND_READ);
-                    case REFUSALS -> List.of(NoteKind.NOTE_KIND_REFUSED);
+                    case REJECTIONS -> List.of(NoteKind.NOTE_KIND_REFUSED);
                     case LOGINS -> List.of(NoteKind.NOTE_KIND_LOGIN);
                     case ALL ->
                         Arrays.stream(NoteKind.values())
                                 .filter(known -> known != NoteKind.UNRECOGNIZED)
                                 .toList();
                 };
+            }
+        }
+
+        /** Also accepts the former names of two categories. */
+        static final class CategoryConverter implements ITypeConverter<EventCategory> {
+            @Override
+            public EventCategory convert(String text) {
+                String name = text.toUpperCase(Locale.ROOT);
+                try {
+                    return EventCategory.valueOf(Map.of("RIGHTS", "PERMISSIONS", "REFUSALS", "REJECTIONS")
+                            .getOrDefault(name, name));
+                } catch (IllegalArgumentException e) {
+                    throw new TypeConversionException("use changes, permissions, reads, rejections, logins or all");
+                }
             }
         }
 
@@ -131,7 +150,7 @@ public final class AuditCommand extends ParentCommand {
                         ColumnLayout.PLAIN.at(6).leftOut(1))
                 .json("user", row -> row.by().getUser())
                 .column(
-                        "WHO",
+                        "USER",
                         row -> row.isWithSecret()
                                 ? "(cluster secret)"
                                 : row.by().getUser().isEmpty() ? "-" : row.by().getUser())
@@ -141,7 +160,7 @@ public final class AuditCommand extends ParentCommand {
                 .json("action", row -> row.note().getAction())
                 .json("resource", row -> row.note().getResource())
                 .column(
-                        "WHAT",
+                        "ACTION",
                         row -> (row.note().getAction() + " " + row.note().getResource()).strip())
                 .both(
                         "DETAILS",

@@ -257,7 +257,7 @@ public final class UserCommand extends ParentCommand {
                 .both("USER", "name", row -> row.user.getName())
                 .json(Row::user, STATE)
                 .json("rights", Row::rights)
-                .column("RIGHTS", row -> row.user.getSuperuser() ? "all" : row.rights)
+                .column("PERMISSIONS", row -> row.user.getSuperuser() ? "all" : row.rights)
                 .json("oldSecretUsedMillisAgo", Row::older)
                 .column("SECRETS", Row::secrets, ColumnLayout.PLAIN.leftOut(1))
                 .column("QUOTAS", row -> QuotaOptions.text(row.user), ColumnLayout.SPARSE.leftOut(2))

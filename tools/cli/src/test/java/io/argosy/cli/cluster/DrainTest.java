@@ -113,9 +113,9 @@ final class DrainTest {
                     .untilAsserted(
                             () -> assertThat(done(cluster, "raft status")).doesNotContain("drained"));
             drainByConfigurationFile(cluster, folder);
-            assertThat(done(cluster, "raft log-level info --of leases --replica 3"))
+            assertThat(done(cluster, "raft log-level info --component leases --replica 3"))
                     .contains("logs leases at level info for 10m");
-            assertThat(refused(cluster, "raft log-level info --of lease --replica 3"))
+            assertThat(refused(cluster, "raft log-level info --component lease --replica 3"))
                     .contains("leases");
             assertThat(refused(cluster, "raft reload --replica 3")).contains("has no configuration file to reload");
             assertThat(refused(cluster, "raft drain --replica 9")).contains("has no replica 9");

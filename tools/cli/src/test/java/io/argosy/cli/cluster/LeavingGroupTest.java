@@ -103,7 +103,7 @@ final class LeavingGroupTest {
         }
 
         assertThat(stages()).containsExactly("g1 leaving", "g2 serving");
-        assertThat(run("cluster status").out()).containsPattern("g1/1 .* leaving");
+        assertThat(run("cluster status").out()).containsPattern("g1/1 .* draining");
         assertThat(refused("broker-group drain g2")).contains("cannot drain the last active broker group");
         assertThat(read("steps", "workers", sent))
                 .isEqualTo(IntStream.range(0, sent).mapToObj(Integer::toString).toList());
@@ -181,7 +181,7 @@ final class LeavingGroupTest {
             }
         }
         // As the clients of Go and Rust, which ignore that a queue is read-only.
-        cluster.replicas().pass(Duration.ofSeconds(35));
+        cluster.replicas().advanceTime(Duration.ofSeconds(35));
         ManagedChannel channel =
                 PeerEndpoints.channel(first().resolve(), 1 << 20).build();
         try {

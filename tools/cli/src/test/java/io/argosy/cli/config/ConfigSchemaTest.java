@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -19,7 +20,8 @@ import picocli.CommandLine.Model.CommandSpec;
 final class ConfigSchemaTest {
 
     /** Options that control how a command runs, and are not stored. */
-    private static final List<String> NOT_SETTINGS = List.of("help", "version", "if-not-exists", "at-once", "yes");
+    private static final List<String> NOT_SETTINGS =
+            List.of("help", "version", "if-not-exists", "immediately", "at-once", "yes");
 
     private static Set<String> optionsOfCreateAndAlter(String command) {
         Set<String> names = new TreeSet<>();
@@ -78,5 +80,15 @@ final class ConfigSchemaTest {
             assertThat(settings(section, ""))
                     .allSatisfy(name -> assertThat(text).contains("\n| `" + name + "` |"));
         }
+    }
+
+    @Test
+    void bothSpellingsOfARenamedValueAreReadAndTheFormerIsExported() {
+        ValueType<Integer> type = ValueType.choice(Map.of("continue", 1)).exportedAs("continue", "go-on");
+
+        assertThat(List.of("continue", "go-on"))
+                .map(word -> type.parser().apply(List.of(word)))
+                .containsOnly(1);
+        assertThat(type.formatter().apply(1).asText()).isEqualTo("go-on");
     }
 }

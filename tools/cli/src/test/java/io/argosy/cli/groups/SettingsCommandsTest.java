@@ -357,7 +357,7 @@ final class SettingsCommandsTest {
                         .out())
                 .contains("keeps retrying if");
         assertThat(run("group", "alter", "patient", "--if-all-fail", "stop").err())
-                .contains("wait, go-on or default");
+                .contains("wait, continue or default");
     }
 
     @Test

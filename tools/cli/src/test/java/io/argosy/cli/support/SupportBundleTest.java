@@ -101,7 +101,7 @@ final class SupportBundleTest {
         try (ArgosyClient client = TestClusters.client(cluster.endpoints());
                 PushConsumer consumer = client.pushConsumer("billing")
                         .subscribe("orders")
-                        .tellFailures(true)
+                        .reportFailures(true)
                         .listener(message -> {
                             throw new IOException("cannot parse " + new String(message.body(), UTF_8));
                         })

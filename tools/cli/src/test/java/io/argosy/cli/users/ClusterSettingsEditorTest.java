@@ -183,9 +183,9 @@ final class ClusterSettingsEditorTest {
         done("cluster", "access", "log");
         groups.group("b").loseCount();
 
-        assertThat(groups.run("cluster", "access", "on").err()).contains("argosy acl missing --forget");
+        assertThat(groups.run("cluster", "access", "on").err()).contains("argosy acl missing --clear");
         assertThat(done("acl", "missing").err()).contains("the list is incomplete");
-        done("acl", "missing", "--forget");
+        done("acl", "missing", "--clear");
 
         assertThat(done("acl", "missing").err()).doesNotContain("incomplete");
         done("cluster", "access", "on");

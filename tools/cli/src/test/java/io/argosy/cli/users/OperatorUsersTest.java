@@ -164,7 +164,7 @@ final class OperatorUsersTest {
         await().untilAsserted(() -> assertThat(changes()).contains("'clerk' undelete topic topic:clerk-b done"));
         done("clerk", "topic", "delete", "clerk-c", "--yes");
         done("clerk", "topic", "undelete", "clerk-c"); // Its own name needs no right to read.
-        done("clerk", "topic", "delete", "clerk-c", "--for-good", "--yes");
+        done("clerk", "topic", "delete", "clerk-c", "--permanent", "--yes");
 
         done("root", "acl", "grant", "clerk", "manage", "group:clerk-*");
         done("clerk", "group", "create", "clerk-g");
@@ -174,7 +174,7 @@ final class OperatorUsersTest {
             done("root", "acl", "grant", "clerk", "subscribe", group);
         }
         done("clerk", "group", "undelete", "clerk-g", "--as", "clerk-h");
-        done("clerk", "group", "delete", "clerk-h", "--for-good", "--yes");
+        done("clerk", "group", "delete", "clerk-h", "--permanent", "--yes");
     }
 
     @Test

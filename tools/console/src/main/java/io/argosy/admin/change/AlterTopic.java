@@ -54,7 +54,7 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
         CommandFailure.usageIf(
                 request.build().equals(AlterTopicRequest.getDefaultInstance()),
                 "nothing to change: specify --retention, --when-full, --reserve, --queues, --type or --permission");
-        CommandFailure.usageIf(atOnce && retention == null, "--at-once requires --retention");
+        CommandFailure.usageIf(atOnce && retention == null, "--immediately requires --retention");
         return new AlterTopic(request.setName(name).setAtOnce(atOnce).build(), queues.startsWith("+"));
     }
 

@@ -32,7 +32,7 @@ public record ResetGroupOffsets(SeekGroupRequest request) implements ClusterChan
             .both("QUEUE", "queueId", row -> row.queue.getQueueId())
             .both("FROM", "from", row -> row.queue.getFromOffset(), ColumnLayout.PLAIN.leftOut(1))
             .both("TO", "to", row -> row.queue.getToOffset())
-            .both("AGAIN", "again", row -> row.queue.getAgain())
+            .both("REDELIVERED", "again", row -> row.queue.getAgain())
             .both("SKIPPED", "skipped", row -> row.queue.getSkipped())
             .json("brokerGroup", QueueRow::brokerGroup)
             .column("BROKER GROUP", row -> row.oneOfMany ? row.brokerGroup : "", ColumnLayout.SPARSE.leftOut(2));

@@ -35,7 +35,7 @@ public enum AlertThreshold {
     RETRY_WAIT_SECONDS(60, "ArgosyRetriesPending"),
     /**
      * The age in seconds of a consumer group's oldest unread message at which the Prometheus alert fires. The
-     * {@code --late} option overrides it. The built-in health checks report lag much earlier.
+     * {@code --lag-threshold} option overrides it. The built-in health checks report lag much earlier.
      */
     GROUP_LAG_SECONDS(900, "ArgosyConsumerGroupLags", "ArgosyConsumerGroupSoonLate");
 

@@ -189,7 +189,7 @@ public record ClusterHealth(List<HealthIssue> troubles) {
         unreachable.forEach((address, names) -> notes.add("name server " + address + " is unreachable from "
                 + String.join(", ", names) + ": "
                 + (certificates.containsKey(address)
-                        ? "those replicas do not trust the name server's certificate (see their peer.tlsAuthority"
+                        ? "those replicas do not trust the name server's certificate (see their peer.tlsCa"
                                 + " setting): " + certificates.get(address)
                         : "check that the name server is running")));
         return notes;

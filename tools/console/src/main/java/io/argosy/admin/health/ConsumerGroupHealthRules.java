@@ -150,7 +150,7 @@ public final class ConsumerGroupHealthRules {
                         + (waits.refused() ? "" : " Also check whether processing exceeds the invisible duration.")
                         + " If the messages themselves are bad, move each to the dead-letter queue with"
                         + " 'argosy dlq move', or turn off the backoff with"
-                        + " 'argosy group alter --if-all-fail go-on " + last(facts.name()) + "'."
+                        + " 'argosy group alter --if-all-fail continue " + last(facts.name()) + "'."
                         + " If the outage may outlast the retention period, extend it:"
                         + " argosy topic alter --retention DURATION " + last(topic),
                 figures()

@@ -83,7 +83,7 @@ public record CountFailureReasons(String group, long count) implements ClusterQu
     public static final OutputFields<CauseCount> FIELDS = new OutputFields<CauseCount>()
             .both("TOPIC", "topic", letters -> letters.cause.topic)
             .both("REASON", "reason", letters -> letters.cause.reason, ColumnLayout.PLAIN.at(2))
-            .both("LETTERS", "letters", CauseCount::count)
+            .both("MESSAGES", "letters", CauseCount::count)
             .both("FIRST", "first", letters -> letters.first, ColumnLayout.PLAIN.leftOut(1))
             .both("LAST", "last", letters -> letters.last, ColumnLayout.PLAIN.leftOut(2))
             .column("FAILURE", CauseCount::failure, ColumnLayout.SPARSE.wrapped())

@@ -159,7 +159,10 @@ public record DescribeCluster(boolean withGroups) implements ClusterQuery<Descri
         }
 
         String role() {
-            return each.role(all) + (each.group().leaving() ? ", leaving" : "") + (each.isCorrupt() ? " DAMAGED" : "");
+            // Brokers and the JSON output use the former names of these two roles.
+            return each.role(all).replace("STRANGER", "NON_MEMBER").replace("UNBORN", "UNINITIALIZED")
+                    + (each.group().leaving() ? ", draining" : "")
+                    + (each.isCorrupt() ? " DAMAGED" : "");
         }
 
         String disk() {

@@ -47,9 +47,9 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
                     "maxOffset",
                     row -> row.queue.getMaxOffset(),
                     ColumnLayout.PLAIN.at(5).leftOut(3))
-            .both("DONE BELOW", "baseOffset", row -> row.queue.getBaseOffset())
+            .both("ACKED BELOW", "baseOffset", row -> row.queue.getBaseOffset())
             .both(
-                    "DONE ABOVE",
+                    "ACKED ABOVE",
                     "acknowledgedAboveBase",
                     row -> row.queue.getAcknowledgedAboveBase(),
                     ColumnLayout.PLAIN.leftOut(2))

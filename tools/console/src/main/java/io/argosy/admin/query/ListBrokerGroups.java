@@ -21,7 +21,8 @@ public record ListBrokerGroups() implements ClusterQuery.Admin<ListResult<ListBr
 
     private static final OutputFields<Row> FIELDS = new OutputFields<Row>()
             .both("BROKER GROUP", "name", row -> row.group.name())
-            .both("STAGE", "stage", row -> row.group.leaving() ? "leaving" : "serving")
+            .json("stage", row -> row.group.leaving() ? "leaving" : "serving")
+            .column("STAGE", row -> row.group.leaving() ? "draining" : "serving")
             .both("REPLICAS", "replicas", row -> row.group.replicas().size())
             .both(
                     "CONNECTED",

@@ -69,7 +69,7 @@ public record ListClients(String group) implements ClusterQuery.Admin<ListResult
             .jsonIfSet("namespace", row -> row.client.getNamespace())
             .json("topics", row -> row.client.getTopicsList())
             .json("moreTopics", row -> row.client.getMoreTopics())
-            .column("DOES", row -> does(row.client), ColumnLayout.PLAIN.wrapped())
+            .column("ACTIVITY", row -> does(row.client), ColumnLayout.PLAIN.wrapped())
             .json("language", row -> language(row.client))
             .json("clientVersion", row -> row.client.getVersion())
             .json("address", row -> row.client.getAddress())
@@ -78,14 +78,14 @@ public record ListClients(String group) implements ClusterQuery.Admin<ListResult
             .json("connected", Row::isConnected)
             .json("takenPerSecond", Row::takenPerSecond)
             .column(
-                    "TAKEN/S",
+                    "CONSUMED/S",
                     row -> row.takenPerSecond().filter(taken -> row.isConnected()),
                     ColumnLayout.SPARSE.leftOut(5))
-            .column("LAST HEARD", row -> ago(row.client.getSilentMillis()), ColumnLayout.PLAIN.leftOut(4))
+            .column("LAST SEEN", row -> ago(row.client.getSilentMillis()), ColumnLayout.PLAIN.leftOut(4))
             .json("leftAt", row -> row.left(client -> row.time(client.getLeftMillis())))
             .json("left", row -> row.left(client -> row.closedNormally() ? "goodbye" : "silence"))
             .column(
-                    "LEFT",
+                    "DISCONNECTED",
                     row -> row.left(client ->
                             ago(client.getLeftMillis()) + (row.closedNormally() ? ", closed normally" : ", timed out")),
                     ColumnLayout.SPARSE.wrapped())

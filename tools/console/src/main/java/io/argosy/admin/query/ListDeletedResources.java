@@ -16,7 +16,7 @@ public record ListDeletedResources(DeletedResource.Kind kind)
                 .both(ofTopics ? "TOPIC" : "GROUP", "name", row -> row.info().getName())
                 .both("ID", "id", row -> row.info().getId())
                 .both("BROKER GROUP", "brokerGroup", row -> row.where().name(), ColumnLayout.PLAIN.leftOut(2))
-                .both("CAN COME BACK UNTIL", "until", row -> DeletedResource.time(row.untilMillis()));
+                .both("RESTORABLE UNTIL", "until", row -> DeletedResource.time(row.untilMillis()));
         if (ofTopics) {
             fields.both("MESSAGES", "messages", row -> row.info().getMessages());
         }

@@ -48,7 +48,7 @@ public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSa
             .column("LAG TIME", row -> row.age().map(Durations::about), ColumnLayout.SPARSE)
             .json("lateAt", ListGroups::lateAt)
             .column(
-                    "LATE AT",
+                    "LAGGING AT",
                     row -> lateAt(row)
                             .map(at -> at.toEpochMilli() == row.group().atMillis() ? "now" : LocalTimeFormat.shown(at)),
                     ColumnLayout.SPARSE.leftOut(10))
@@ -80,7 +80,7 @@ public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSa
                     row -> figure(row, known -> DescribeGroup.REFUSED.array(known.getRefusedFiltersList())))
             .json("conflicts", row -> figure(row, known -> DescribeGroup.CONFLICTS.array(known.getConflictsList())))
             .both(
-                    "TAKEN/S",
+                    "CONSUMED/S",
                     "takenPerSecond",
                     row -> row.rate().map(Rate::taken),
                     ColumnLayout.SPARSE.at(4).leftOut(8))
@@ -94,7 +94,7 @@ public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSa
                     row -> retries(row).filter(RetryBacklog::hasMessages).map(RetryBacklog::messages),
                     ColumnLayout.SPARSE.leftOut(11))
             .column(
-                    "ALL FAIL SINCE",
+                    "BACKOFF SINCE",
                     row -> row.byTopic().stream()
                             .flatMap(topic -> topic.allFailSince().stream())
                             .min(Comparator.naturalOrder())

@@ -37,7 +37,7 @@ public record ListTransactions(boolean parked, int count)
             .json("ageMillis", row -> row.open.getAgeMillis())
             .column("AGE", row -> Durations.format(Duration.ofSeconds(row.open.getAgeMillis() / 1000)))
             .both("STATE", "state", row -> row.open.getParked() ? "parked" : "open")
-            .both("ASKED", "checks", row -> row.ofLeader(row.open.getChecks()), UNKNOWN.leftOut(2))
+            .both("CHECKS", "checks", row -> row.ofLeader(row.open.getChecks()), UNKNOWN.leftOut(2))
             .json("nextCheckMillis", row -> row.ofLeader(row.open.getNextCheckMillis()))
             .column("NEXT", row -> row.ofLeader(next(row.open.getNextCheckMillis())), UNKNOWN.leftOut(3))
             .column("KEYS", row -> String.join(" ", row.open.getKeysList()), ColumnLayout.SPARSE);

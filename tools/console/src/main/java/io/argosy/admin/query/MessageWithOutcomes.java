@@ -24,7 +24,7 @@ public record MessageWithOutcomes(DisplayMessage message, Optional<List<MessageD
             .column("ID", found -> found.message.id(), ColumnLayout.HANDLE.at(3))
             .column("TOPIC", found -> found.message.topic())
             .column("STORED", found -> found.message.storedAt(), ColumnLayout.PLAIN.leftOut(2))
-            .column("WHAT BECAME OF IT", MessageWithOutcomes::brief, ColumnLayout.PLAIN.wrapped())
+            .column("OUTCOME", MessageWithOutcomes::brief, ColumnLayout.PLAIN.wrapped())
             .column(
                     "BODY",
                     found -> found.message.body(),

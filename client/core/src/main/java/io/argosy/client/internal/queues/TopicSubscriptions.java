@@ -1,7 +1,7 @@
 package io.argosy.client.internal.queues;
 
 import io.argosy.client.QueueRef;
-import io.argosy.client.QueuesChanged;
+import io.argosy.client.RebalanceListener;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.client.internal.CallFailure;
 import io.argosy.client.internal.CallbackDeadlockGuard;
@@ -44,7 +44,7 @@ public final class TopicSubscriptions {
     private final RequestHeaderSigner identity;
     private final QueueAssignmentPoller.Member member;
     private final OffsetClient offsets;
-    private final QueuesChanged listener;
+    private final RebalanceListener listener;
     private final PullQueuePrefetcher reader;
     private final Consumer<String> joined;
     private final Consumer<TopicRoute> routes = this::follow;
@@ -71,7 +71,7 @@ public final class TopicSubscriptions {
             RequestHeaderSigner identity,
             QueueAssignmentPoller.Member member,
             OffsetClient offsets,
-            QueuesChanged listener,
+            RebalanceListener listener,
             PullQueuePrefetcher reader,
             Consumer<String> joined) {
         this.link = link;
