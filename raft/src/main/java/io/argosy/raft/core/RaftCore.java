@@ -404,8 +404,9 @@ public final class RaftCore {
     public void diskHealth(long oldestPendingNanos, long nowNanos) {
         readClock(nowNanos);
         disk.pending(oldestPendingNanos, this.nowNanos);
-        boolean slow = oldestPendingNanos > config.electionMinNanos();
-        boolean stalled = oldestPendingNanos > 2 * config.electionMinNanos();
+        // A follower reports a slow disk after one election timeout, and that report needs time to arrive.
+        boolean slow = oldestPendingNanos > 3 * config.electionMinNanos() / 2;
+        boolean stalled = oldestPendingNanos > 10 * config.electionMinNanos();
         // Step down for a slow disk only if another voter's disk is healthy, or if this disk has stalled. If all disks
         // are equally slow, for example a shared disk, a leader change would only add an outage.
         if (stalled || (slow && replicator.hasHealthySuccessor(this.nowNanos, config.electionMinNanos()))) {

@@ -1326,9 +1326,9 @@ class RaftPaperTest {
         void leaderWhoseDiskStallsResignsToAHealthyPeer() {
             RaftCoreFixture one = RaftCoreFixture.establishedLeader();
 
-            one.core.diskHealth(299 * MILLI, one.now());
+            one.core.diskHealth(449 * MILLI, one.now());
             assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
-            one.core.diskHealth(301 * MILLI, one.now());
+            one.core.diskHealth(451 * MILLI, one.now());
             one.take();
 
             assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
@@ -1338,12 +1338,13 @@ class RaftPaperTest {
         @Test
         void leaderStaysWhileAllDisksAreSlowButNotWhenItsOwnHangs() {
             RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+            one.core.diskHealth(330 * MILLI, one.now()); // The followers' reports are still in flight.
             one.receive(TWO, new HeartbeatResponse(1, 0, 0, 0, 0, true, 1));
             one.receive(THREE, new HeartbeatResponse(1, 0, 0, 0, 0, true, 1));
 
-            one.core.diskHealth(400 * MILLI, one.now());
+            one.core.diskHealth(2_999 * MILLI, one.now());
             assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
-            one.core.diskHealth(601 * MILLI, one.now());
+            one.core.diskHealth(3_001 * MILLI, one.now());
 
             assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
         }
