@@ -120,7 +120,8 @@ public final class ClientListenerFactory {
         BROKEN_CONNECTIONS.setLevel(Level.WARNING);
         SERVER_HANDLER.setFilter(record -> !(record.getThrown() instanceof Http2Exception.StreamException ended)
                 || !UNLOGGED_ERRORS.contains(ended.error()));
-        return GzipRequestDecompressor.install(NetworkBuffers.configure(NettyServerBuilder.forAddress(listen)))
+        NettyServerBuilder builder = ClientEventLoops.configure(NettyServerBuilder.forAddress(listen));
+        return GzipRequestDecompressor.install(NetworkBuffers.configure(builder))
                 .directExecutor()
                 .protocolNegotiator(new ClientProtocolNegotiator(tls, limits, second))
                 .withOption(RECVBUF_ALLOCATOR, new ConnectionAcceptThrottle(limits.connections()::checkedCount))

@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Tracks the accepted connections and how long each has been idle. Not thread-safe. */
 final class IdleConnectionTracker {
@@ -72,23 +74,14 @@ final class IdleConnectionTracker {
             }
         });
         idle.clear();
-        for (Connection connection : quietestFirst()) {
-            if (nowNanos - quietSinceNanos(connection) < IDLE_NANOS) {
-                break;
-            }
-            idle.add(connection);
-        }
+        quietestFirst(use -> nowNanos - use.quietSinceNanos >= IDLE_NANOS).forEach(idle::add);
     }
 
-    private List<Connection> quietestFirst() {
-        return open.keySet().stream()
-                .sorted(Comparator.comparingLong(this::quietSinceNanos))
-                .toList();
-    }
-
-    private long quietSinceNanos(Connection connection) {
-        Activity use = open.get(connection);
-        return use == null ? Long.MAX_VALUE : use.quietSinceNanos;
+    private Stream<Connection> quietestFirst(Predicate<Activity> included) {
+        return open.entrySet().stream()
+                .filter(entry -> included.test(entry.getValue()))
+                .sorted(Comparator.comparingLong(entry -> entry.getValue().quietSinceNanos))
+                .map(Map.Entry::getKey);
     }
 
     /** Removes and returns an idle connection, if there is one. */
@@ -109,7 +102,7 @@ final class IdleConnectionTracker {
     /** Removes and returns the given number of connections, longest idle first. */
     List<Connection> removeQuietest(int count) {
         List<Connection> removed =
-                quietestFirst().stream().limit(Math.max(0, count)).toList();
+                count <= 0 ? List.of() : quietestFirst(use -> true).limit(count).toList();
         removed.forEach(open::remove);
         return removed;
     }

@@ -22,6 +22,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -300,7 +301,7 @@ public final class TelemetryStreamHandler
                     headers.clientId());
         }
         open.add(stream);
-        later.run(UNREGISTERED_MAX, stream::endIfUnregistered);
+        stream.endLaterIfUnregistered();
         call.request(1);
         return stream;
     }
@@ -454,7 +455,7 @@ public final class TelemetryStreamHandler
             open.remove(this);
             memory.ifPresent(TelemetryMemoryReservation::release);
             // Drop the names of the client's consumer group and topics to free their memory. A timer can keep this
-            // stream reachable for another 30 s.
+            // stream reachable for another second.
             claim = Optional.empty();
             registerAs("");
         }
@@ -488,7 +489,15 @@ public final class TelemetryStreamHandler
             }
         }
 
-        void endIfUnregistered() {
+        void endLaterIfUnregistered() {
+            // The timer must not keep a closed stream, and thus its whole connection, in memory.
+            WeakReference<ClientStream> stream = new WeakReference<>(this);
+            later.run(
+                    UNREGISTERED_MAX,
+                    () -> Optional.ofNullable(stream.get()).ifPresent(ClientStream::endIfUnregistered));
+        }
+
+        private void endIfUnregistered() {
             boolean counted;
             synchronized (this) {
                 counted = !registeredAs.isEmpty();
@@ -608,7 +617,7 @@ public final class TelemetryStreamHandler
                     close(grpcStatus(why.getCode()).withDescription(why.getMessage()));
                 });
             }
-            later.run(UNREGISTERED_MAX, this::endIfUnregistered);
+            endLaterIfUnregistered();
         }
 
         private static Status grpcStatus(Code code) {

@@ -8,6 +8,7 @@ import io.argosy.proto.v1.ClusterGrpc;
 import io.argosy.proto.v1.DescribeClusterRequest;
 import io.argosy.proto.v1.DescribeClusterResponse;
 import io.argosy.proto.v1.GroupView;
+import io.argosy.wire.grpc.PeerEndpoints;
 import io.argosy.wire.tls.SelfSignedCertificate;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
@@ -15,6 +16,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import io.grpc.netty.shaded.io.netty.util.internal.ThreadExecutorMap;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.io.InputStream;
@@ -29,6 +31,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -36,11 +39,12 @@ import org.junit.jupiter.api.Test;
 
 final class ClientListenerFactoryTest {
 
+    private ClientPortTls tls;
     private Server server;
 
     @BeforeEach
     void start() throws Exception {
-        ClientPortTls tls = ClientPortTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom()));
+        tls = ClientPortTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom()));
         server = ClientListenerFactory.builder(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                         tls,
@@ -53,6 +57,44 @@ final class ClientListenerFactoryTest {
     @AfterEach
     void stop() throws Exception {
         assertThat(server.shutdownNow().awaitTermination(60, TimeUnit.SECONDS)).isTrue();
+    }
+
+    @Test
+    void peersCommunicateWhileAllThreadsOfTheClientPortAreBusy() throws Exception {
+        CompletableFuture<Void> entered = new CompletableFuture<>();
+        CompletableFuture<Void> released = new CompletableFuture<>();
+        InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+        Server busy = ClientListenerFactory.builder(anyPort, tls, ClientLimits.ofProcess(1 << 10))
+                .addService(new ClusterGrpc.ClusterImplBase() {
+                    @Override
+                    public void describeCluster(
+                            DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> answer) {
+                        ThreadExecutorMap.currentExecutor().parent().forEach(thread -> thread.execute(released::join));
+                        entered.complete(null);
+                    }
+                })
+                .build()
+                .start();
+        Server peer = PeerEndpoints.listener(anyPort, 1 << 10)
+                .addService(new OneGroup())
+                .build()
+                .start();
+        ManagedChannel client = NettyChannelBuilder.forAddress("127.0.0.1", busy.getPort())
+                .usePlaintext()
+                .build();
+        try {
+            var unused = ClusterGrpc.newFutureStub(client).describeCluster(DescribeClusterRequest.getDefaultInstance());
+            entered.get(60, TimeUnit.SECONDS);
+
+            assertThat(groupSeenBy(PeerEndpoints.channel(
+                            new InetSocketAddress(anyPort.getAddress(), peer.getPort()), 1 << 10)))
+                    .isEqualTo("g1");
+        } finally {
+            released.complete(null);
+            client.shutdownNow();
+            busy.shutdownNow();
+            peer.shutdownNow();
+        }
     }
 
     @Test

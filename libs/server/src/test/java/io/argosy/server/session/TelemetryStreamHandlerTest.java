@@ -35,6 +35,7 @@ import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import java.lang.ref.WeakReference;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
@@ -125,6 +126,7 @@ final class TelemetryStreamHandlerTest {
 
     /** Users are whom they say they are. */
     private static final class Gate implements ClientSessionAuthorizer {
+        private volatile WeakReference<ClientConnection> lastConnection = new WeakReference<>(null);
 
         private final Set<String> refused = ConcurrentHashMap.newKeySet();
         /** What is asked for beside the settings. */
@@ -138,6 +140,7 @@ final class TelemetryStreamHandlerTest {
         @Override
         public Optional<io.argosy.proto.v2.Status> problem(
                 ClientHeaders headers, ClientConnection connection, AccessClaim claim) {
+            lastConnection = new WeakReference<>(connection);
             return refused.contains(headers.authorization()) || refusedClaims.contains(claim)
                     ? Optional.of(Statuses.of(Code.FORBIDDEN, "no right to " + claim.group()))
                     : Optional.empty();
@@ -212,6 +215,19 @@ final class TelemetryStreamHandlerTest {
 
     private Conversation conversation(String clientId) {
         return new Conversation(clientId);
+    }
+
+    @Test
+    void pendingTimersDoNotKeepAClosedConnectionInMemory() {
+        conversation("c1").say(PRODUCER).answer(0);
+        assertThat(gate.lastConnection.get()).isNotNull();
+
+        channel.shutdownNow();
+
+        await().untilAsserted(() -> {
+            System.gc();
+            assertThat(gate.lastConnection.get()).isNull();
+        });
     }
 
     @Test
