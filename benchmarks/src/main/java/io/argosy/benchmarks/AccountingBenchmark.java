@@ -38,7 +38,7 @@ record AccountingBenchmark(Path work, int basePort, int queues, int rounds, doub
     private static final int SETTLING_ROUNDS = 3;
 
     /** The threads that run the accounting: the applier counts the bytes, and retention computes the backlogs. */
-    private static final List<String> THREADS = List.of("raft-applier", "housekeeping");
+    private static final List<String> THREADS = List.of("raft-applier", "housekeeping", "log-retention");
 
     /**
      * The result of one broker in one round. CPU times are per message.

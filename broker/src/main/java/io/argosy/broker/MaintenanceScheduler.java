@@ -19,7 +19,7 @@ import java.util.function.LongSupplier;
  * a minute if anything has changed (design decision D10).
  *
  * <p>Retention is checked on a timer. A fast producer can fill the log between two ticks, so the volume of data written
- * also triggers a check.
+ * also triggers a check. All other periodic work has its own thread, because it may visit every queue.
  */
 final class MaintenanceScheduler implements AutoCloseable {
 
@@ -42,6 +42,8 @@ final class MaintenanceScheduler implements AutoCloseable {
     private final LongSupplier nanoClock;
     private final Consumer<Throwable> onFatal;
     private final ScheduledThreadPoolExecutor thread;
+    private final ScheduledThreadPoolExecutor sampleThread =
+            new ScheduledThreadPoolExecutor(1, DaemonThreads.named("housekeeping"));
     private final AtomicBoolean retentionRequested = new AtomicBoolean();
     private long flushedNanos;
     private long retentionNanos;
@@ -66,13 +68,15 @@ final class MaintenanceScheduler implements AutoCloseable {
         this.onFatal = onFatal;
         this.flushedNanos = nanoClock.getAsLong();
         this.retentionNanos = flushedNanos;
-        this.thread = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("housekeeping"));
+        this.thread = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("log-retention"));
         thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
     void start() {
         var unused = thread.scheduleWithFixedDelay(
                 () -> runOrStop(() -> check(nanoClock.getAsLong())), CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+        unused = sampleThread.scheduleWithFixedDelay(
+                () -> runOrStop(sample), CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
         machine.onApplied(entries -> {
             if (retention.isCheckDueAfter(entries) && retentionRequested.compareAndSet(false, true)) {
                 schedule(0, () -> {
@@ -109,7 +113,6 @@ final class MaintenanceScheduler implements AutoCloseable {
     }
 
     private void check(long nowNanos) {
-        sample.run();
         if (flushIsDue(nowNanos - flushedNanos)) {
             machine.flush();
             flushedNanos = nowNanos;
@@ -121,7 +124,7 @@ final class MaintenanceScheduler implements AutoCloseable {
         }
     }
 
-    /** Runs {@link LogRetention#deleteWhatIsOld} on the housekeeping thread. Callable from any thread. */
+    /** Runs {@link LogRetention#deleteWhatIsOld} on the retention thread. Callable from any thread. */
     CompletableFuture<Boolean> deleteWhatIsOld(Instant time) {
         return CompletableFuture.supplyAsync(() -> retention.deleteWhatIsOld(time), thread);
     }
@@ -138,9 +141,11 @@ final class MaintenanceScheduler implements AutoCloseable {
     @Override
     public void close() {
         thread.shutdown();
+        sampleThread.shutdown();
         try {
-            if (!thread.awaitTermination(1, TimeUnit.MINUTES)) {
-                throw new IllegalStateException("the state store has been flushing for a minute");
+            if (!thread.awaitTermination(1, TimeUnit.MINUTES) || !sampleThread.awaitTermination(1, TimeUnit.MINUTES)) {
+                throw new IllegalStateException(
+                        "a flush of the state store or another periodic task has been running for a minute");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -21,7 +21,6 @@ import io.argosy.broker.leader.retention.PreTrimHook;
 import io.argosy.broker.leader.retention.ReserveAllocator;
 import io.argosy.broker.leader.retention.RetentionConfig;
 import io.argosy.broker.leader.retention.TopicBacklogs;
-import io.argosy.broker.leader.retention.UnreadDeletionMonitor;
 import io.argosy.broker.leader.timer.DelayedMessageAdmission;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
@@ -126,7 +125,6 @@ public final class LeaderFixture {
                 state,
                 proposals,
                 reserves(capacity, group -> false),
-                new UnreadDeletionMonitor(progress, topics, queues::trims, () -> 0),
                 beforeTrim,
                 copier(),
                 RetentionConfig.of(capacity, segmentBytes),
@@ -224,6 +222,11 @@ public final class LeaderFixture {
             @Override
             public Optional<String> closed(TopicView topic) {
                 return gate.closed(topic);
+            }
+
+            @Override
+            public void respond(int topicId, int sizeBytes, Runnable response) {
+                gate.respond(topicId, sizeBytes, response);
             }
         };
     }

@@ -243,7 +243,6 @@ public final class LeaderWiring {
                 state,
                 proposer,
                 reserves,
-                deletedUnread,
                 service::expire,
                 new PreTrimCopier(
                         proposer,
@@ -261,6 +260,7 @@ public final class LeaderWiring {
                 backlogs,
                 reserves::lastPool,
                 retention.gate(),
+                dependencies.timers,
                 () -> leadership.view().self());
         archiver = lifecycle.add(
                 "backup",
@@ -392,6 +392,7 @@ public final class LeaderWiring {
         deletionsDue.check();
         orphans.check();
         gate.check();
+        deletedUnread.scan(leadership.view().self());
         reserves.refreshIfDue(leadership.view().self(), dependencies.nanoClock.getAsLong());
         if (leadership.view().self()) {
             offsetConsumers.record();

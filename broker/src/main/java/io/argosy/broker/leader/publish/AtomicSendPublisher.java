@@ -215,18 +215,18 @@ public final class AtomicSendPublisher implements AtomicPublisher {
             var release = new ConditionalEnqueue(now, new ConditionalEnqueue.AtomicSend(places, leases), batch.build());
             proposer.propose(release, AtomicSendResult.class, outcome -> {
                 if (outcome instanceof Outcome.Done<AtomicSendResult> done) {
-                    committed(done.result(), settled);
+                    committed(done.result(), bytes, settled);
                 } else {
                     outcome.end(completion);
                 }
             });
         }
 
-        private void committed(AtomicSendResult placed, Runnable settled) {
+        private void committed(AtomicSendResult placed, int sizeBytes, Runnable settled) {
             switch (placed.outcome()) {
                 case DONE -> {
                     settled.run();
-                    stored(placed.slots());
+                    resolver.gate().respond(messages.get(0).topicId, sizeBytes, () -> stored(placed.slots()));
                 }
                 case NO_CAUSE ->
                     completion.reject(

@@ -32,6 +32,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
@@ -181,14 +182,19 @@ public record CompactBatchPublisher(
             batches = new ArrayList<>(waiting.size());
             completions = new ArrayList<>(waiting.size());
             sizeBytes = 0;
-            proposals.propose(command, MultiQueuePublishOutcome.class, outcome -> {
+            ByteBuffer payload = command.encode();
+            Consumer<Outcome<MultiQueuePublishOutcome>> respond = outcome -> {
                 for (int i = 0; i < waiting.size(); i++) {
                     Outcome<Long> result = outcome instanceof Outcome.Done<MultiQueuePublishOutcome> done
                             ? stored(view, done.result().batches().get(i))
                             : outcome.asFailure();
                     result.complete(waiting.get(i));
                 }
-            });
+            };
+            proposals.propose(
+                    payload,
+                    MultiQueuePublishOutcome.class,
+                    topics.gate().throttled(view.topicId(), payload.remaining(), respond));
         }
     }
 
@@ -307,6 +313,10 @@ public record CompactBatchPublisher(
             Completion<Long> completion) {
         CompactBatch.stamp(bytes, batchAt, clock.millis(), topic.topicId());
         CompactBatch batch = CompactBatch.of(payload);
+        Consumer<Outcome<PublishOutcome>> respond = outcome -> outcome.then(stored -> stored(topic, stored))
+                .then(first -> new Outcome.Done<>(
+                        batch.isPending() ? delays.waiting().tickets().toClient(first) : first))
+                .complete(completion);
         proposals.propose(
                 batch.isPending()
                         ? new StorePendingBatch(
@@ -317,10 +327,7 @@ public record CompactBatchPublisher(
                                 .encode()
                         : payload,
                 PublishOutcome.class,
-                outcome -> outcome.then(stored -> stored(topic, stored))
-                        .then(first -> new Outcome.Done<>(
-                                batch.isPending() ? delays.waiting().tickets().toClient(first) : first))
-                        .complete(completion));
+                topics.gate().throttled(topic.topicId(), payload.remaining(), respond));
     }
 
     /**

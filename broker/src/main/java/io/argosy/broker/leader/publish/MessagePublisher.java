@@ -65,7 +65,7 @@ public final class MessagePublisher implements Publisher {
             DelayedMessageAdmission delays,
             InstantSource clock) {
         this.delays = delays;
-        this.entries = new SendBatcher(proposals, clock);
+        this.entries = new SendBatcher(proposals, topics.gate(), clock);
         this.topics = topics;
         this.clock = clock;
     }

@@ -84,6 +84,10 @@ public final class PublishTopicResolver {
         return lookups.sum();
     }
 
+    WriteGate gate() {
+        return gate;
+    }
+
     /** Returns why the caller may not send to the topic. Unlike {@link #find}, this creates no topic. */
     Optional<BrokerError> rejection(Caller caller, String name) {
         try {

@@ -77,7 +77,7 @@ final class SendBatcher {
      * if the whole log entry fails.
      *
      * @param listener receives the entry's outcome and the position of the first of these messages in the entry; called
-     *     as in {@link CommandProposer#propose}
+     *     once, on any thread
      */
     record RequestPart(
             List<IncomingMessage> messages, int messageBytes, ObjIntConsumer<Outcome<PublishOutcome>> listener) {
@@ -88,6 +88,7 @@ final class SendBatcher {
     }
 
     private final CommandProposer proposer;
+    private final WriteGate gate;
     private final InstantSource clock;
 
     // This object's lock guards the following fields and their contents.
@@ -96,7 +97,8 @@ final class SendBatcher {
 
     private long gatheredBytes;
 
-    SendBatcher(CommandProposer proposer, InstantSource clock) {
+    SendBatcher(CommandProposer proposer, WriteGate gate, InstantSource clock) {
+        this.gate = gate;
         this.proposer = proposer;
         this.clock = clock;
     }
@@ -174,7 +176,7 @@ final class SendBatcher {
                 interrupted |= !waiting.isEmpty()
                         && (outcome instanceof Outcome.NotLeader || outcome instanceof Outcome.Unknown);
             }
-            entry.complete(outcome);
+            gate.throttled(key.topicId, entry.weight, entry::complete).accept(outcome);
             steps.run();
         }
     }

@@ -1,7 +1,9 @@
 package io.argosy.broker.leader.publish;
 
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.state.topic.TopicView;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * Decides whether the broker currently accepts new messages. Implementations must be thread-safe and cheap, because
@@ -16,5 +18,21 @@ public interface WriteGate {
     /** Returns the error text for clients if this particular topic rejects messages; otherwise empty. */
     default Optional<String> closed(TopicView topic) {
         return Optional.empty();
+    }
+
+    /** Runs the response to a stored send: at once, or later on another thread if producers must slow down. */
+    default void respond(int topicId, int sizeBytes, Runnable response) {
+        response.run();
+    }
+
+    /** Wraps the listener of a send's proposal, so that a success passes through {@link #respond}. */
+    default <R> Consumer<Outcome<R>> throttled(int topicId, int sizeBytes, Consumer<Outcome<R>> listener) {
+        return outcome -> {
+            if (outcome.isDone()) {
+                respond(topicId, sizeBytes, () -> listener.accept(outcome));
+            } else {
+                listener.accept(outcome);
+            }
+        };
     }
 }

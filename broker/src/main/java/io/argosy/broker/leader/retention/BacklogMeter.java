@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.retention;
 
-import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.broker.state.queue.MessagePosition;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicView;
 import java.util.Arrays;
@@ -16,20 +16,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class BacklogMeter {
 
-    /** The position of a message. It never changes, because topic IDs and offsets are never reused. */
-    private record Position(long offset, long logIndex, long bytesBefore) {}
-
     private final QueueIndex queues;
     private final int topicId;
 
     /** By queue ID, the first unread message at the last measurement. */
-    private @Nullable Position[] firstUnread = {};
+    private @Nullable MessagePosition[] firstUnread = {};
 
     /**
      * By queue ID, the first message that was still in the log, for queues with saved unread messages. If there was
      * none, the position has the queue's end offset and log index 0.
      */
-    private final Map<Integer, Position> firstInLog = new HashMap<>();
+    private final Map<Integer, MessagePosition> firstInLog = new HashMap<>();
 
     /** The queues below this ID are known to have no retained message from before feature level 16. */
     private int sizedQueues;
@@ -55,20 +52,20 @@ final class BacklogMeter {
         long unreadBytes = 0;
         long unreadLogBytes = 0;
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
-            Position first = findFirstUnread(queueId, slowest.offset(queueId));
+            MessagePosition first = findFirstUnread(queueId, slowest.offset(queueId));
             if (first == null) {
                 continue;
             }
-            offsets.put(queueId, first.offset);
-            if (first.logIndex < oldestLogIndex) {
-                oldestLogIndex = first.logIndex;
+            offsets.put(queueId, first.offset());
+            if (first.logIndex() < oldestLogIndex) {
+                oldestLogIndex = first.logIndex();
                 slowestGroup = slowest.group(queueId);
             }
-            Position inLog = first.logIndex > trimIndex ? first : findFirstInLog(queueId, trimIndex);
+            MessagePosition inLog = first.logIndex() > trimIndex ? first : findFirstInLog(queueId, trimIndex);
             // The end is 0 if the topic was deleted permanently in the meantime.
             long endBytes = queues.endBytes(topicId, queueId);
-            unreadBytes += Math.max(0, endBytes - first.bytesBefore);
-            unreadLogBytes += inLog == null ? 0 : Math.max(0, endBytes - inLog.bytesBefore);
+            unreadBytes += Math.max(0, endBytes - first.bytesBefore());
+            unreadLogBytes += inLog == null ? 0 : Math.max(0, endBytes - inLog.bytesBefore());
         }
         // The topic's part of the log is an estimate near the trim index, whereas its unread bytes are exact.
         long storedBytes = Math.max(queues.logBytes(topicId), unreadLogBytes) + unreadBytes - unreadLogBytes;
@@ -84,44 +81,43 @@ final class BacklogMeter {
     }
 
     /** Returns the first retained message at or after the offset; null if there is none. */
-    private @Nullable Position findFirstUnread(int queueId, long offset) {
+    private @Nullable MessagePosition findFirstUnread(int queueId, long offset) {
         long end = queues.maxOffset(topicId, queueId);
         long from = offset >= end ? end : Math.max(offset, queues.minOffset(topicId, queueId));
-        Position known = firstUnread[queueId];
+        MessagePosition known = firstUnread[queueId];
         if (from >= end) {
             firstUnread[queueId] = null;
-        } else if (known == null || known.offset != from) {
+        } else if (known == null || known.offset() != from) {
             firstUnread[queueId] = read(queueId, from);
         }
         return firstUnread[queueId];
     }
 
     /** Returns the first retained message after the trim index; null if there is none. */
-    private @Nullable Position findFirstInLog(int queueId, long trimIndex) {
-        Position known = firstInLog.get(queueId);
-        if (known != null && known.logIndex > trimIndex) {
+    private @Nullable MessagePosition findFirstInLog(int queueId, long trimIndex) {
+        MessagePosition known = firstInLog.get(queueId);
+        if (known != null && known.logIndex() > trimIndex) {
             return known;
         }
-        if (known != null && known.offset == queues.maxOffset(topicId, queueId)) {
+        if (known != null && known.offset() == queues.maxOffset(topicId, queueId)) {
             return null;
         }
         long offset = queues.offsetFrom(topicId, queueId, trimIndex + 1);
-        Position found = read(queueId, offset);
-        firstInLog.put(queueId, found == null ? new Position(offset, 0, 0) : found);
+        MessagePosition found = read(queueId, offset);
+        firstInLog.put(queueId, found == null ? new MessagePosition(offset, 0, 0, 0, 0, false) : found);
         return found;
     }
 
-    private @Nullable Position read(int queueId, long offset) {
-        return queues.locate(topicId, queueId, offset, 1).stream()
-                .map(range -> new Position(range.baseOffset(), range.logIndex(), range.bytesBefore()))
-                .findFirst()
-                .orElse(null);
+    private @Nullable MessagePosition read(int queueId, long offset) {
+        return queues.positionFrom(topicId, queueId, offset).orElse(null);
     }
 
     /** Messages without a size are the oldest of their queue, and a queue that has none never gets one again. */
     private boolean hasUnsizedMessages(TopicView topic) {
         while (sizedQueues < topic.queueCount()
-                && queues.locate(topicId, sizedQueues, 0, 1).stream().allMatch(ConsecutiveMessageRange::hasSize)) {
+                && queues.positionFrom(topicId, sizedQueues, 0)
+                        .map(MessagePosition::hasSize)
+                        .orElse(true)) {
             sizedQueues++;
         }
         return sizedQueues < topic.queueCount();

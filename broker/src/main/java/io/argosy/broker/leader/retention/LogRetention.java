@@ -93,7 +93,6 @@ public final class LogRetention {
     private final PreTrimHook lastChance;
     private final PreTrimCopier copier;
     private final SavedMessageReleaser releaser;
-    private final UnreadDeletionMonitor deletedUnread;
     private final RetentionConfig config;
     private final InstantSource clock;
 
@@ -106,11 +105,8 @@ public final class LogRetention {
      */
     private volatile boolean stoppedShort;
 
-    /**
-     * The number of bytes by which the log may grow before another retention check is triggered; 0 until the first
-     * retention check has run.
-     */
-    private volatile long checkBytes;
+    /** The maximum size of the log at the last retention check; 0 until the first. */
+    private volatile long capacityBytes;
 
     // The bytes applied since a retention check was last triggered. Used only on the applier thread.
     private long uncheckedBytes;
@@ -140,7 +136,6 @@ public final class LogRetention {
             ReplicatedState state,
             CommandProposer proposals,
             ReserveAllocator reserves,
-            UnreadDeletionMonitor deletedUnread,
             PreTrimHook lastChance,
             PreTrimCopier copier,
             RetentionConfig config,
@@ -159,7 +154,6 @@ public final class LogRetention {
         this.copier = copier;
         this.releaser = new SavedMessageReleaser(
                 proposals, state, lastChance, this::isFullForDeadLetters, copier.workers(), clock);
-        this.deletedUnread = deletedUnread;
         this.config = config;
         this.clock = clock;
     }
@@ -179,11 +173,15 @@ public final class LogRetention {
             uncheckedBytes += entry.frameBytes();
         }
         long trimIndex = queues.trimIndex();
-        if (uncheckedBytes < checkBytes && trimIndex == seenTrimIndex) {
+        if (uncheckedBytes < (long) (CHECK_SHARE * capacityBytes) && trimIndex == seenTrimIndex) {
             return false;
         }
         uncheckedBytes = 0;
         seenTrimIndex = trimIndex;
+        if (capacityBytes > 0) {
+            // The previous check may still be running, and sends must not fill the disk meanwhile.
+            gate.logMeasured(raft.status().logBytes(), capacityBytes);
+        }
         return true;
     }
 
@@ -195,7 +193,7 @@ public final class LogRetention {
         RaftStatus status = raft.status();
         long logBytesMax = Math.max(1, config.room().logBytesMax(status.logBytes(), status.spareBytes()));
         double share = (double) status.logBytes() / logBytesMax;
-        checkBytes = (long) (CHECK_SHARE * logBytesMax);
+        capacityBytes = logBytesMax;
         shortOfSpace = share >= config.trimShare();
         gate.logMeasured(status.logBytes(), logBytesMax);
         dropping = dropTrimmed(status, share);
@@ -212,7 +210,6 @@ public final class LogRetention {
                 && !backup.current().mode().isFenced()) {
             proposeTrim(status, share, logBytesMax);
         }
-        deletedUnread.scan(status.leading());
     }
 
     /**
@@ -304,6 +301,7 @@ public final class LogRetention {
         if (share >= config.trimShare()) {
             long wanted = indexToShrinkTo(config.trimShare() - MARGIN, status, logBytesMax);
             waitingForBackup = wanted > archivedIndex;
+            gate.setTrimWaitsForBackup(waitingForBackup);
             if (share >= config.trimHardShare() && !waitingForBackup) {
                 // The larger margin is not worth a gap in the backup.
                 wanted = Math.min(

@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,7 +21,7 @@ import org.slf4j.LoggerFactory;
  *   <li>from the reject threshold, to all topics.
  * </ol>
  *
- * <p>{@link LogRetention} updates the gate on its thread. The public methods are callable from any thread.
+ * <p>{@link LogRetention} updates the gate. The public methods and {@link #logMeasured} are callable from any thread.
  */
 public final class LogSpaceGate implements WriteGate {
 
@@ -37,6 +38,8 @@ public final class LogSpaceGate implements WriteGate {
     private final Supplier<Optional<String>> trimProblem;
 
     private volatile double logUsed;
+    private volatile long bytesUntilFull;
+    private volatile boolean trimWaitsForBackup;
     private volatile Optional<String> logFull = Optional.empty();
     /** The topics that block the trim, by ID, the one with the oldest unread message first. */
     private volatile Map<Integer, WriteBlockedTopic> blockers = Map.of();
@@ -92,9 +95,23 @@ public final class LogSpaceGate implements WriteGate {
         return logUsed;
     }
 
+    /**
+     * Returns the space that is left for sends while a trim is due; otherwise empty. Sends never wait for the backup, so
+     * a trim that does is due only from the hard threshold.
+     */
+    OptionalLong bytesLeftDuringTrim() {
+        double threshold = trimWaitsForBackup ? config.trimHardShare() : config.trimShare();
+        return logUsed < threshold ? OptionalLong.empty() : OptionalLong.of(bytesUntilFull);
+    }
+
+    void setTrimWaitsForBackup(boolean waits) {
+        trimWaitsForBackup = waits;
+    }
+
     /** Opens or closes the gate for all topics, according to the size of the log. */
-    void logMeasured(long logBytes, long logBytesMax) {
+    synchronized void logMeasured(long logBytes, long logBytesMax) {
         double share = (double) logBytes / logBytesMax;
+        bytesUntilFull = (long) (config.rejectShare() * logBytesMax) - logBytes;
         logUsed = share;
         if (logFull.isEmpty() && share >= config.rejectShare()) {
             logFull = Optional.of(config.room().limit() + ". The log has " + logBytes + " bytes; at "

@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.retention;
 
+import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.feature.Feature;
@@ -54,6 +55,7 @@ public final class ReserveGate implements WriteGate {
     private final QueueIndex queues;
     private final TopicBacklogs backlogs;
     private final LogSpaceGate logSpace;
+    private final SendThrottle throttle;
     private final BooleanSupplier leading;
 
     /** By topic ID. If two threads measure at once, either result is a valid basis for the next estimate. */
@@ -81,6 +83,7 @@ public final class ReserveGate implements WriteGate {
             TopicBacklogs backlogs,
             Supplier<ReservePool> pool,
             LogSpaceGate logSpace,
+            MonotonicScheduler timers,
             BooleanSupplier leading) {
         this.features = state.features();
         this.pool = pool;
@@ -88,6 +91,7 @@ public final class ReserveGate implements WriteGate {
         this.queues = state.queues();
         this.backlogs = backlogs;
         this.logSpace = logSpace;
+        this.throttle = new SendThrottle(logSpace::bytesLeftDuringTrim, timers);
         this.leading = leading;
         queues.onAdvance((topicId, queueId, maxOffset) ->
                 topics.topic(topicId).filter(TopicView::rejectsWhenFull).ifPresent(appendedTo::add));
@@ -102,6 +106,11 @@ public final class ReserveGate implements WriteGate {
     public Optional<String> closed(TopicView topic) {
         Optional<WriteBlockedTopic> full = full(topic);
         return full.isPresent() ? full.map(WriteBlockedTopic::reason) : logSpace.closed(topic);
+    }
+
+    @Override
+    public void respond(int topicId, int sizeBytes, Runnable response) {
+        throttle.respond(topicId, sizeBytes, response);
     }
 
     private Optional<WriteBlockedTopic> full(TopicView topic) {

@@ -98,8 +98,9 @@ final class UnreadCopySource implements CopySource {
         int topicId = topic.topicId();
         if (queues.saved().find(topicId, queueId).isEmpty()) {
             long first = Math.max(firstUnread, queues.minOffsetAfterTrim(topicId, queueId, 0, clock.millis()));
-            queues.rangeAt(topicId, queueId, first)
-                    .filter(range -> range.logIndex() <= plannedUpTo)
+            queues.positionFrom(topicId, queueId, first)
+                    .filter(position -> position.logIndex() <= plannedUpTo)
+                    .flatMap(position -> queues.rangeAt(topicId, queueId, position.offset()))
                     .ifPresent(range -> cursors.add(new QueueCursor(topic, queueId, range.baseOffset())));
         }
     }

@@ -108,7 +108,7 @@ public final class UnreadDeletionMonitor {
      * @param leading whether this replica is the leader; all replicas count losses, but only the leader logs warnings
      * @return the number of warnings that were logged
      */
-    int scan(boolean leading) {
+    public int scan(boolean leading) {
         long startNanos = nanoClock.getAsLong();
         long deletionsNow = deletions.getAsLong();
         if (deletionsNow == seenDeletions || startNanos - nextScanNanos < 0) {

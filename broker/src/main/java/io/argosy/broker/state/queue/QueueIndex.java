@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongBinaryOperator;
@@ -47,6 +48,9 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     private static final byte[] TRIM_KEY = "trim".getBytes(StandardCharsets.US_ASCII);
     private static final long UNKNOWN = -1;
+
+    /** The number of index rows that are scanned for a queue's new minimum offset before a binary search is cheaper. */
+    private static final int SCANNED_ROWS_MAX = 32;
 
     private final StateStore store;
     private final TopicTable topics;
@@ -218,7 +222,9 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             return slots.floor.get(queueId);
         }
         long max = maxOffset(topicId, queueId);
-        long found = firstLive(topicId, queueId, Math.min(slots.floor.get(queueId), max), max, point);
+        Optional<MessagePosition> first = firstLive(topicId, queueId, slots.floor.get(queueId), max, point);
+        first.ifPresent(position -> slots.first.set(queueId, position));
+        long found = first.map(MessagePosition::offset).orElse(max);
         // Two threads may cache the queue's minimum offset concurrently, before and after retention has deleted more
         // messages. Both results are lower bounds of the true minimum, so keep the higher one.
         slots.floor.accumulateAndGet(queueId, found, Math::max);
@@ -232,7 +238,11 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      */
     public long minOffsetAfterTrim(int topicId, int queueId, long upToIndex, long timeMillis) {
         TrimPoint then = new TrimPoint(Math.max(trim.logIndex, upToIndex), expiryMillisAfter(trim, timeMillis), 0);
-        return firstLive(topicId, queueId, minOffset(topicId, queueId), maxOffset(topicId, queueId), then);
+        long min = minOffset(topicId, queueId);
+        long max = maxOffset(topicId, queueId);
+        return firstLive(topicId, queueId, min, max, then)
+                .map(MessagePosition::offset)
+                .orElse(max);
     }
 
     private long expiryMillisAfter(TrimPoint previous, long trimMillis) {
@@ -312,9 +322,31 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /** Returns the store time of the first retained message at or after the offset; empty if there is none. */
     public OptionalLong millisAt(int topicId, int queueId, long offset) {
-        return locate(topicId, queueId, offset, 1).stream()
-                .mapToLong(ConsecutiveMessageRange::timestampMillis)
+        return positionFrom(topicId, queueId, offset).stream()
+                .mapToLong(MessagePosition::timestampMillis)
                 .findFirst();
+    }
+
+    /** Returns the first retained message at or after the offset; empty if there is none. */
+    public Optional<MessagePosition> positionFrom(int topicId, int queueId, long offset) {
+        long from = Math.max(offset, minOffset(topicId, queueId));
+        return cachedFirst(topicId, queueId)
+                .filter(first -> first.offset() == from)
+                .or(() -> readPosition(topicId, queueId, from, maxOffset(topicId, queueId)));
+    }
+
+    private Optional<MessagePosition> cachedFirst(int topicId, int queueId) {
+        return Optional.ofNullable(offsets(topicId, queueId)).map(slots -> slots.first.get(queueId));
+    }
+
+    /** Reads the first message in [from, to) whose index row still exists. */
+    private Optional<MessagePosition> readPosition(int topicId, int queueId, long from, long to) {
+        if (from >= to) {
+            return Optional.empty();
+        }
+        return lastRowBelow(topicId, queueId, from + 1)
+                .flatMap(row -> row.first(from, to, range -> true))
+                .or(() -> firstRowFrom(topicId, queueId, from).flatMap(row -> row.first(from, to, range -> true)));
     }
 
     /** Returns the store time of the queue's newest message; empty if the queue is empty. */
@@ -399,18 +431,20 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     private Optional<ConsecutiveMessageRange> runAtOrAfter(int topicId, int queueId, long offset) {
-        return runAt(topicId, queueId, offset).or(() -> firstFrom(topicId, queueId, offset));
+        return runAt(topicId, queueId, offset)
+                .or(() -> firstRowFrom(topicId, queueId, offset)
+                        .map(row -> row.runs().get(0)));
     }
 
     private Optional<ConsecutiveMessageRange> lastBelow(int topicId, int queueId, long offset) {
         return lastRowBelow(topicId, queueId, offset).map(row -> row.lastBelow(offset));
     }
 
-    /** Returns the first message range of the first index row that starts at or after the offset. */
-    private Optional<ConsecutiveMessageRange> firstFrom(int topicId, int queueId, long offset) {
-        List<ConsecutiveMessageRange> found = new ArrayList<>(1);
+    /** Returns the first index row that starts at or after the offset. */
+    private Optional<QueueIndexRow> firstRowFrom(int topicId, int queueId, long offset) {
+        List<QueueIndexRow> found = new ArrayList<>(1);
         scanRows(topicId, queueId, offset, Long.MAX_VALUE, row -> {
-            found.add(row.runs().get(0));
+            found.add(row);
             return false;
         });
         return found.stream().findFirst();
@@ -449,16 +483,28 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     /**
-     * Returns the queue's first offset that is still retained after the given trim (deletion of old messages). Binary
-     * search works because log index and time increase with the offset.
+     * Returns the first message in [floor, max) that is retained after the given trim. This runs for every queue after
+     * every trim. It reads nothing if the trim has not reached the queue, and otherwise scans forward from the previous
+     * result, because each step of a binary search is a backward seek in the store.
      */
-    private long firstLive(int topicId, int queueId, long floor, long max, TrimPoint point) {
-        Predicate<ConsecutiveMessageRange> live = live(topicId, queueId, point);
-        Optional<ConsecutiveMessageRange> first = runAtOrAfter(topicId, queueId, floor);
-        if (first.isPresent() && live.test(first.get())) {
-            return Math.min(max, Math.max(floor, first.get().baseOffset()));
+    private Optional<MessagePosition> firstLive(int topicId, int queueId, long floor, long max, TrimPoint point) {
+        if (floor >= max) {
+            return Optional.empty();
         }
-        return search(topicId, queueId, floor, max, live);
+        RetentionBoundary boundary = boundary(topicId, queueId, point);
+        Optional<MessagePosition> previous = cachedFirst(topicId, queueId).filter(first -> first.offset() <= floor);
+        if (previous.isPresent() && previous.get().offset() == floor && boundary.retains(previous.get())) {
+            return previous;
+        }
+        List<MessagePosition> found = new ArrayList<>(1);
+        int[] rowsLeft = {SCANNED_ROWS_MAX};
+        scanRows(topicId, queueId, previous.map(MessagePosition::rowOffset).orElse(0L), max, row -> {
+            row.first(floor, max, boundary::retains).ifPresent(found::add);
+            return found.isEmpty() && --rowsLeft[0] > 0;
+        });
+        return rowsLeft[0] > 0
+                ? found.stream().findFirst()
+                : readPosition(topicId, queueId, search(topicId, queueId, floor, max, boundary::retains), max);
     }
 
     /**
@@ -497,19 +543,31 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     private boolean isTrimmed(int topicId, int queueId, ConsecutiveMessageRange run) {
-        return !live(topicId, queueId, trim).test(run);
+        return !boundary(topicId, queueId, trim).retains(run);
     }
 
     /**
-     * Returns the test for whether a message range of the queue is retained after the given trim. All trimmed messages
-     * from the first saved one on are saved, because a trim never leaves a gap after saved messages.
+     * Decides which messages of one queue are retained after a trim. All trimmed messages from the first saved one on are
+     * saved, because a trim never leaves a gap after saved messages.
      */
-    private Predicate<ConsecutiveMessageRange> live(int topicId, int queueId, TrimPoint point) {
-        long keptSince = keptSince(topicId, point);
+    private record RetentionBoundary(long trimIndex, long firstSaved, long keptSinceMillis) {
+        boolean retains(ConsecutiveMessageRange range) {
+            return retains(range.endOffset() - 1, range.logIndex(), range.timestampMillis());
+        }
+
+        boolean retains(MessagePosition message) {
+            return retains(message.offset(), message.logIndex(), message.timestampMillis());
+        }
+
+        private boolean retains(long offset, long logIndex, long timestampMillis) {
+            return (logIndex > trimIndex || offset >= firstSaved) && timestampMillis >= keptSinceMillis;
+        }
+    }
+
+    private RetentionBoundary boundary(int topicId, int queueId, TrimPoint point) {
         long firstSaved =
                 saved.find(topicId, queueId).map(SavedQueue::firstOffset).orElse(Long.MAX_VALUE);
-        return run ->
-                (run.logIndex() > point.logIndex || run.endOffset() > firstSaved) && run.timestampMillis() >= keptSince;
+        return new RetentionBoundary(point.logIndex, firstSaved, keptSince(topicId, point));
     }
 
     // The following methods are called only on the applier thread.
@@ -772,6 +830,9 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
         final AtomicLongArray floorGeneration;
 
+        /** For each queue, a message that is or was the first retained one; null if none is known. */
+        final AtomicReferenceArray<@Nullable MessagePosition> first;
+
         /**
          * The offset after the last applied message, including messages that readers cannot see yet; applier thread
          * only. Invariant: {@code next >= visible}.
@@ -794,6 +855,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             visible = new AtomicLongArray(queueCount);
             floor = new AtomicLongArray(queueCount);
             floorGeneration = new AtomicLongArray(queueCount);
+            first = new AtomicReferenceArray<>(queueCount);
             visibleBytes = new AtomicLongArray(queueCount);
             next = new long[queueCount];
             nextBytes = new long[queueCount];

@@ -4,6 +4,8 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * One row of the queue index: consecutive {@link ConsecutiveMessageRange}s of one queue. The key holds the first offset
@@ -34,6 +36,16 @@ record QueueIndexRow(long baseOffset, byte[] value) {
             position = end;
         } while (position < value.length);
         return runs;
+    }
+
+    /** Returns the row's first message in [from, to) whose range passes the test. The interval must not be empty. */
+    Optional<MessagePosition> first(long from, long to, Predicate<ConsecutiveMessageRange> passes) {
+        for (ConsecutiveMessageRange range : runs()) {
+            if (range.endOffset() > from && range.baseOffset() < to && passes.test(range)) {
+                return Optional.of(MessagePosition.of(this, range.between(from, to)));
+            }
+        }
+        return Optional.empty();
     }
 
     /**

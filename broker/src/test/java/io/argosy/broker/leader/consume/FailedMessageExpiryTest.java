@@ -11,7 +11,6 @@ import io.argosy.broker.leader.deadletter.RetentionDeadLetterJob;
 import io.argosy.broker.leader.retention.LogCapacity;
 import io.argosy.broker.leader.retention.LogRetention;
 import io.argosy.broker.leader.retention.RetentionConfig;
-import io.argosy.broker.leader.retention.UnreadDeletionMonitor;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.CreateTopic;
@@ -43,7 +42,6 @@ class FailedMessageExpiryTest extends ConsumersOfAGroup {
                 leader.state,
                 leader.proposals,
                 leader.reserves(LogCapacity.fixed(LOG_BYTES_MAX), group -> false),
-                new UnreadDeletionMonitor(leader.progress, leader.topics, leader.queues::trims, loop::nanoTime),
                 consuming::expire,
                 leader.copier(),
                 RetentionConfig.of(LogCapacity.fixed(LOG_BYTES_MAX), 10 * FILLER_BYTES),

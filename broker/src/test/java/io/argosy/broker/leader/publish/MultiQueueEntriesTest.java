@@ -38,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -129,6 +130,30 @@ class MultiQueueEntriesTest {
 
         assertThat(publishedKinds()).containsExactly(Kind.PUBLISH_MULTI);
         assertThat(door.lookupCount()).isPositive();
+    }
+
+    @Test
+    void responsesToSharedAndSingleEntriesPassTheThrottle() {
+        AtomicInteger throttledBytes = new AtomicInteger();
+        leader.gate = new WriteGate() {
+            @Override
+            public Optional<String> closed() {
+                return Optional.empty();
+            }
+
+            @Override
+            public void respond(int topicId, int sizeBytes, Runnable response) {
+                throttledBytes.addAndGet(sizeBytes);
+                response.run();
+            }
+        };
+
+        for (List<byte[]> batches : List.of(round(1), round(2).subList(0, 1))) {
+            publish(batches);
+            assertThat(throttledBytes.getAndSet(0))
+                    .isGreaterThanOrEqualTo(
+                            batches.stream().mapToInt(batch -> batch.length).sum());
+        }
     }
 
     @Test

@@ -69,7 +69,6 @@ class LogRetentionTest {
                 leader.state,
                 leader.proposals,
                 leader.reserves(room, expired::contains),
-                deletedUnread,
                 (deleted, full, then) -> then.run(),
                 leader.copier(),
                 RetentionConfig.of(room, 10 * MESSAGE_BYTES),
@@ -167,6 +166,22 @@ class LogRetentionTest {
 
         assertThat(leader.raft.status().logBytes()).isGreaterThan(logBytesMax / 2);
         assertThat(checks).as("not after every entry").isLessThan(1000);
+    }
+
+    @Test
+    void sendsAreThrottledAndThenRejectedWhileNoCheckCanRun() {
+        createTopic("orders", Duration.ofHours(2));
+        LogRetention retention = retention(400 * MESSAGE_BYTES);
+        retention.check();
+        leader.machine.onApplied(retention::isCheckDueAfter);
+
+        publish(250);
+        assertThat(retention.gate().bytesLeftDuringTrim()).isEmpty();
+        publish(50);
+        assertThat(retention.gate().bytesLeftDuringTrim()).isPresent();
+        assertThat(retention.gate().closed()).isEmpty();
+        publish(60);
+        assertThat(retention.gate().closed()).isPresent();
     }
 
     /** @return their tickets */
@@ -570,6 +585,7 @@ class LogRetentionTest {
         leader.commit(Consumers.read("slow", 1, 0, 4));
         leader.commit(Consumers.read("done", 1, 0, 10));
         retention.check();
+        deletedUnread.scan(true);
         assertThat(deletedUnread.losses()).isEmpty();
 
         publish(70);
@@ -577,6 +593,7 @@ class LogRetentionTest {
 
         long deleted = leader.queues.minOffset(1, 0);
         assertThat(deleted).isGreaterThan(10);
+        deletedUnread.scan(true);
         assertThat(deletedUnread.losses())
                 .containsExactly(
                         new Loss("slow", leader.topics.topic(1).orElseThrow(), deleted - 4),

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.access.NamespaceReserves;
 import io.argosy.broker.leader.consume.Consumers;
+import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.PublishBatch;
@@ -38,7 +39,8 @@ class ReserveGateTest {
             new LogSpaceGate(leader.raft, RetentionConfig.of(LogCapacity.fixed(100), 1), Optional::empty);
     private boolean leading = true;
     private ReservePool pool = new ReservePool(64L * MESSAGE_BYTES, NamespaceReserves.NONE);
-    private final ReserveGate gate = new ReserveGate(leader.state, backlogs, () -> pool, logSpace, () -> leading);
+    private final ReserveGate gate =
+            new ReserveGate(leader.state, backlogs, () -> pool, logSpace, new ManualTimers(), () -> leading);
 
     @BeforeEach
     void start() {
@@ -116,7 +118,8 @@ class ReserveGateTest {
     @Test
     void aRestartedReplicaKnowsAFullReserveFromItsFirstAppliedEntry() {
         send("ledger", 100);
-        ReserveGate restarted = new ReserveGate(leader.state, backlogs, () -> pool, logSpace, () -> true);
+        ReserveGate restarted =
+                new ReserveGate(leader.state, backlogs, () -> pool, logSpace, new ManualTimers(), () -> true);
 
         restarted.applied(leader.raft.entries().subList(0, 1));
 

@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -62,6 +63,33 @@ class QueueIndexTest {
                 .map(message -> message.offset() + ":"
                         + ByteString.copyFrom(message.bytes()).toStringUtf8())
                 .collect(Collectors.joining(" "));
+    }
+
+    @Test
+    void minimumOffsetNeedsNoBackwardSeekAndNoReadOfAQueueThatTheTrimDidNotReach() {
+        AtomicInteger backwardSeeks = new AtomicInteger();
+        LeaderFixture counted = new LeaderFixture(counting(StateStore.class, store, "scanBackwards", backwardSeeks));
+        counted.commit(new CreateTopic(1, "orders", 4, Duration.ofHours(1)));
+        long[] indexes = IntStream.range(0, 200)
+                .mapToLong(i -> counted.commit(batch(TOPIC, i / 199, 10, 2)))
+                .toArray();
+        for (int trimmed = 10; trimmed <= 100; trimmed += 10) {
+            counted.commit(new TrimLog(20, indexes[trimmed - 1]));
+            assertThat(counted.queues.positionFrom(TOPIC, 0, 0).map(MessagePosition::logIndex))
+                    .contains(indexes[trimmed]);
+            assertThat(counted.queues.minOffset(TOPIC, 0)).isEqualTo(2L * trimmed);
+            assertThat(counted.queues.minOffset(TOPIC, 1)).isZero();
+        }
+        assertThat(backwardSeeks).hasValue(0);
+
+        counted.commit(new TrimLog(20, indexes[189]));
+        long visited = store.visited();
+
+        assertThat(counted.queues.minOffset(TOPIC, 1)).isZero();
+        assertThat(store.visited()).isEqualTo(visited);
+        assertThat(counted.queues.minOffset(TOPIC, 0))
+                .as("after a trim of too many rows to scan")
+                .isEqualTo(380);
     }
 
     @Test

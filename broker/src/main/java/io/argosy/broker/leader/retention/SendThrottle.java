@@ -1,0 +1,66 @@
+package io.argosy.broker.leader.retention;
+
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * Slows producers that would fill the log before a trim has freed space. While a trim is due, sends may use a quarter of
+ * the remaining space per second. Beyond that rate their responses are delayed, which slows every producer that limits
+ * its sends in flight. A topic's delay is proportional to its traffic, so quiet topics are barely affected. Thread-safe.
+ */
+final class SendThrottle {
+
+    private static final int SECONDS_TO_FILL = 4;
+    private static final long BYTES_PER_SECOND_MIN = 4 << 20;
+    private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    /** Well below the 3 s after which RocketMQ's clients retry a send. */
+    private static final long DELAY_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+
+    private final Supplier<OptionalLong> bytesLeft;
+    private final MonotonicScheduler timers;
+
+    /** The bytes by topic ID since the sends were last within the allowed rate. */
+    private final Map<Integer, Long> topicBytes = new HashMap<>();
+
+    private long busiestTopicBytes;
+
+    /** The time at which the sends so far would be complete at the allowed rate. */
+    private long completeAtNanos;
+
+    /** @param bytesLeft see {@link LogSpaceGate#bytesLeftDuringTrim} */
+    SendThrottle(Supplier<OptionalLong> bytesLeft, MonotonicScheduler timers) {
+        this.bytesLeft = bytesLeft;
+        this.timers = timers;
+        this.completeAtNanos = timers.nanoTime();
+    }
+
+    /** Runs the response to a stored send now, or later on the timer thread. */
+    void respond(int topicId, int sizeBytes, Runnable response) {
+        OptionalLong left = bytesLeft.get();
+        long delayNanos = left.isPresent() ? delayNanos(topicId, sizeBytes, left.getAsLong()) : 0;
+        if (delayNanos > 0) {
+            timers.schedule(delayNanos, response);
+        } else {
+            response.run();
+        }
+    }
+
+    private synchronized long delayNanos(int topicId, int sizeBytes, long leftBytes) {
+        long nowNanos = timers.nanoTime();
+        long aheadNanos = Math.max(0, Math.min(completeAtNanos - nowNanos, BURST_NANOS + DELAY_NANOS_MAX));
+        if (aheadNanos == 0) {
+            topicBytes.clear();
+            busiestTopicBytes = 0;
+        }
+        long bytesPerSecond = Math.max(BYTES_PER_SECOND_MIN, leftBytes / SECONDS_TO_FILL);
+        completeAtNanos = nowNanos + aheadNanos + TimeUnit.SECONDS.toNanos(sizeBytes) / bytesPerSecond;
+        long bytes = topicBytes.merge(topicId, (long) sizeBytes, Long::sum);
+        busiestTopicBytes = Math.max(busiestTopicBytes, bytes);
+        return (long) ((aheadNanos - BURST_NANOS) * ((double) bytes / busiestTopicBytes));
+    }
+}

@@ -1,0 +1,69 @@
+package io.argosy.broker.leader.retention;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.leader.core.ManualTimers;
+import java.time.Duration;
+import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+
+class SendThrottleTest {
+
+    private static final int MIB = 1 << 20;
+
+    private final ManualTimers timers = new ManualTimers();
+    private boolean trimIsDue = true;
+    private long leftBytes = 300 * MIB;
+    private int inFlight;
+    private final SendThrottle throttle =
+            new SendThrottle(() -> trimIsDue ? OptionalLong.of(leftBytes) : OptionalLong.empty(), timers);
+
+    /** Sends 1 MiB per interval to topic 1, with at most 16 MiB in flight. */
+    private void produce(int seconds, int intervalMillis) {
+        for (int millis = 0; millis < 1000 * seconds; millis += intervalMillis) {
+            timers.advance(Duration.ofMillis(intervalMillis));
+            if (inFlight < 16) {
+                inFlight++;
+                leftBytes -= MIB;
+                throttle.respond(1, MIB, () -> inFlight--);
+            }
+        }
+    }
+
+    @Test
+    void producerThatWouldFillTheLogInUnderASecondLeavesATrimEightSeconds() {
+        produce(8, 2);
+
+        assertThat(leftBytes).isBetween(1L, 50L * MIB);
+        timers.advance(Duration.ofSeconds(1));
+        assertThat(inFlight).isZero();
+    }
+
+    @Test
+    void moderateRateIsNotDelayed() {
+        produce(5, 50);
+
+        assertThat(inFlight).isZero();
+        assertThat(leftBytes).isEqualTo(200 * MIB);
+    }
+
+    @Test
+    void nothingIsDelayedWhileNoTrimIsDue() {
+        trimIsDue = false;
+        produce(1, 2);
+
+        assertThat(inFlight).isZero();
+    }
+
+    @Test
+    void quietTopicIsBarelyDelayedBesideAFlood() {
+        produce(6, 2);
+        AtomicBoolean responded = new AtomicBoolean();
+
+        throttle.respond(2, 1024, () -> responded.set(true));
+        timers.advance(Duration.ofMillis(1));
+
+        assertThat(responded).isTrue();
+    }
+}
