@@ -60,30 +60,50 @@ lower_memory() {
   done
 }
 
+# Prints the operator's options that select a garbage collector, or that name a file which may. Two collectors conflict.
+chosen_collector() {
+  for jvm_option in ${ARGOSY_JAVA_OPTS:-} ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-}; do
+    case $jvm_option in -XX:+Use*GC | @* | -XX:VMOptionsFile=* | -XX:Flags=*) echo "$jvm_option" ;; esac
+  done
+}
+
+has_shenandoah() (
+  unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS
+  "$java" -XX:+UseShenandoahGC -Xmx32m -version >/dev/null 2>&1
+)
+
 # jvm_flags COMMAND, after find_java: COMMAND is the first word after argosy.
 jvm_flags() {
   case $1 in
     broker | namesrv)
       # Netty's leak detection samples one buffer in 128, with two stack traces each. That costs 8 % of the network threads' time.
-      echo "-XX:+ExitOnOutOfMemoryError -XX:+UseSerialGC -XX:MetaspaceSize=64m -Xss512k -XX:-UsePerfData" \
+      echo "-XX:+ExitOnOutOfMemoryError -XX:MetaspaceSize=64m -Xss512k -XX:-UsePerfData" \
         "-Dio.grpc.netty.shaded.io.netty.leakDetection.level=disabled" ;;
   esac
   case $1 in
     broker)
       find_memory
       if [ "$memory_mib" -ge 1920 ]; then
-        echo "-Xms256m -Xmx768m -Xmn160m"
+        heap=768
+        echo "-Xms256m -Xmx768m"
       else
         # The state store, threads and classes together need about as much memory as the heap or the network buffers.
         heap=$((memory_mib * 2 / 5))
-        echo "-Xms$((heap / 3))m -Xmx${heap}m -Xmn$((heap * 5 / 24))m -XX:MaxDirectMemorySize=$((heap / 2))m"
+        echo "-Xms$((heap / 3))m -Xmx${heap}m -XX:MaxDirectMemorySize=$((heap / 2))m"
       fi
-      echo "-XX:SurvivorRatio=3 -XX:MaxTenuringThreshold=3"
+      case $(chosen_collector) in
+        # Long pauses cause elections (docs/adr/0065). Some JDKs, such as Oracle's, lack Shenandoah.
+        '') if has_shenandoah; then echo "-XX:+UseShenandoahGC"; else echo "-XX:+UseG1GC -XX:MaxGCPauseMillis=30"; fi ;;
+        # The cache of recent log entries must fit into a survivor space, or it fills the old generation.
+        *Serial*) echo "-Xmn$((heap * 5 / 24))m -XX:SurvivorRatio=3 -XX:MaxTenuringThreshold=3" ;;
+      esac
       # Huge pages help because every message passes through the heap. The flag exists only on Linux, and only this mode needs it.
       if grep -qs '\[madvise\]' /sys/kernel/mm/transparent_hugepage/enabled; then echo "-XX:+UseTransparentHugePages"; fi
       # Less inlining makes compilation faster, so the compiler takes less CPU from messaging after a start or an election.
       echo "-XX:FreqInlineSize=100 -XX:MaxInlineLevel=6 -XX:InlineSmallCode=1000" ;;
-    namesrv) echo "-Xms32m -Xmx128m" ;;
+    namesrv)
+      [ -n "$(chosen_collector)" ] || echo "-XX:+UseSerialGC"
+      echo "-Xms32m -Xmx128m" ;;
     # Long-running commands need the optimizing compiler and a larger heap.
     dev | bench | console) echo "-XX:+UseSerialGC -Xmx1g -XX:+ExitOnOutOfMemoryError" ;;
     *) echo "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx512m" ;;

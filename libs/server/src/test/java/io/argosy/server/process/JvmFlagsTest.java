@@ -6,8 +6,26 @@ import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The flags of the start script that depend on the Java version. */
+/** The flags of the start script that depend on the Java version or yield to the operator. */
 final class JvmFlagsTest {
+
+    @ParameterizedTest
+    @CsvSource({
+        "-XX:ActiveProcessorCount=1, Shenandoah|G1",
+        "-XX:+UseSerialGC, Serial",
+        "-XX:-UseSerialGC -XX:+UseG1GC, G1"
+    })
+    void brokerUsesALowPauseCollectorUnlessTheOperatorSelectsOne(String options, String collector) throws Exception {
+        String script =
+                ". ../../scripts/jvm.sh; find_java; ARGOSY_JAVA_OPTS=$1; \"$java\" $(jvm_flags broker) $1 -Xlog:gc -version";
+        Process shell = new ProcessBuilder("sh", "-c", script, "sh", options)
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+
+        assertThat(shell.waitFor()).as(output).isZero();
+        assertThat(output).containsPattern("Using (" + collector + ")");
+    }
 
     @ParameterizedTest
     @CsvSource({
