@@ -1,11 +1,15 @@
 package io.argosy.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ArgosyException;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -17,6 +21,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Applications with the official clients for Node.js and Python see what docs/reference/errors.md says, and then end. */
 @ExtendWith(SharedCluster.class)
@@ -116,6 +122,25 @@ class ClientErrorsIT {
 
     private static String peerPort() {
         return "127.0.0.1:" + (cluster.replicaPort(1) + 1);
+    }
+
+    /** Tries the peer, admin and metrics ports of a replica, and the name server's registration and metrics ports. */
+    @ParameterizedTest
+    @ValueSource(strings = {"plaintext", "tls", "unverified tls"})
+    void argosyClientAtAnotherPortIsToldToUseTheClientPort(String transport) {
+        SoftAssertions softly = new SoftAssertions();
+        for (int offset : List.of(11, 12, 13, 1, 2)) {
+            String address = "127.0.0.1:" + (cluster.replicaPort(0) + offset);
+            ArgosyClient.Builder builder = TestCluster.client(address).tls(transport.equals("tls"));
+            try (ArgosyClient client =
+                    (transport.equals("unverified tls") ? builder.tlsInsecure() : builder).build()) {
+                softly.assertThat(
+                                assertThrows(ArgosyException.class, () -> client.describeCluster(Duration.ofSeconds(5)))
+                                        .getMessage())
+                        .contains(address, "client.port");
+            }
+        }
+        softly.assertAll();
     }
 
     @Test

@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
 /** Builds error messages that explain a connection failure or status code and say how to fix it. */
 final class ErrorExplanations {
 
+    private static final String PORT_ADVICE = "; the endpoint must be the client.port of a name server or broker";
+
     private ErrorExplanations() {}
 
     /**
@@ -21,6 +23,7 @@ final class ErrorExplanations {
         if (status.getCause() instanceof GrpcCall.LocalFailure local) {
             return "an error in this client ended the request to " + server + ": " + local.getMessage();
         }
+        String portAdvice = given ? PORT_ADVICE : "";
         for (Throwable cause = status.getCause(); cause != null; cause = next(cause)) {
             if (cause instanceof UnknownHostException) {
                 return "host name '" + server.host() + "' cannot be resolved; check the endpoints for a typing error";
@@ -29,7 +32,7 @@ final class ErrorExplanations {
             if (text.contains("not an ssl/tls record")) {
                 return server
                         + " responded in plain text but this client uses TLS; switch TLS off in the client, or use a"
-                        + " port that offers it";
+                        + " port that offers it" + portAdvice;
             }
             if (text.contains("key_values_mismatch")) {
                 return "the key that this client was given does not belong to its certificate";
@@ -37,11 +40,11 @@ final class ErrorExplanations {
             if (text.contains("unable to find valid certification path") || text.contains("certificate")) {
                 return "the certificate of " + server + " is not trusted (" + cause.getMessage()
                         + "); give the client the certificate authority that signed it, or the certificate itself"
-                        + " (argosy: --tls-ca FILE), or skip server verification (argosy: --tls-insecure)";
+                        + " (argosy: --tls-ca FILE), or skip server verification (argosy: --tls-insecure)" + portAdvice;
             }
             if (text.contains("first received frame was not settings") || text.contains("http/1")) {
                 return server + " does not support the client protocol" + (tls ? "" : " in plain text")
-                        + "; the port may belong to another service" + (tls ? "" : " or require TLS");
+                        + "; the port may belong to another service" + (tls ? "" : " or require TLS") + portAdvice;
             }
             if (cause instanceof ConnectException) {
                 if (!given) {
@@ -57,10 +60,10 @@ final class ErrorExplanations {
             case DEADLINE_EXCEEDED -> server + " did not respond in time; it may be overloaded, frozen or unreachable";
             case UNIMPLEMENTED ->
                 server + " does not support this request: it is older than this client and must be upgraded, or the"
-                        + " port belongs to another service";
+                        + " port belongs to another service" + portAdvice;
             default ->
                 "the connection to " + server + " failed: " + status.getCode()
-                        + (status.getDescription() == null ? "" : ", " + status.getDescription());
+                        + (status.getDescription() == null ? "" : ", " + status.getDescription()) + portAdvice;
         };
     }
 
