@@ -21,7 +21,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        java: ['17', '25']
+        java: ['17', '21', '25']
     steps:
       - uses: actions/checkout@v6
         with:
