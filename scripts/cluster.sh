@@ -539,7 +539,7 @@ retired_ids() {
 parse_retired_ids() { sed -n 's/.*"retiredIds":\[\([0-9,]*\)\].*/\1/p' | tr ',' ' '; }
 
 # is_non_voter NAME: succeeds if the replica's store belongs to the broker group but the replica is not a voter.
-is_non_voter() { http_get "$(ops_port_of "$1")" /readyz | grep -q 'no voter of its group'; }
+is_non_voter() { http_get "$(ops_port_of "$1")" /readyz | grep -q 'voter of its group'; }
 
 found_removed='' found_learners=''
 

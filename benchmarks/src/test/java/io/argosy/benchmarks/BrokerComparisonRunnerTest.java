@@ -23,7 +23,8 @@ import picocli.CommandLine;
 
 class BrokerComparisonRunnerTest {
 
-    private static final CommandLine BENCH = new CommandLine(new BenchCommand());
+    private static final CommandLine BENCH =
+            new CommandLine(new BenchCommand()).setCaseInsensitiveEnumValuesAllowed(true);
 
     @TempDir
     Path directory;

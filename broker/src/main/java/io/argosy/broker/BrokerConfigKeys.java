@@ -159,8 +159,7 @@ final class BrokerConfigKeys {
             "raft.tailCacheBytes",
             ConfigValueType.bytes(MIB, 64 * GIB),
             LIMITS.tailCacheBytes(),
-            "Heap cache of the newest log entries for followers and consumers. It should fit in a survivor"
-                    + " space of the JVM");
+            "Heap cache of the newest log entries for followers and consumers");
     static final ConfigKey<Integer> READERS = ConfigKey.of(
             "raft.readerThreads",
             ConfigValueType.integer(1, 64),

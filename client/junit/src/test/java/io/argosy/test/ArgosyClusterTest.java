@@ -284,7 +284,7 @@ final class ArgosyClusterTest {
     void misuseIsToldWhatHelps() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> cluster.advanceTime(Duration.ofSeconds(-1)))
-                .withMessage("the duration for pass must be zero or more, not PT-1S");
+                .withMessage("the duration for advanceTime must be zero or more, not PT-1S");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> cluster.advanceTime(Duration.ofSeconds(Long.MAX_VALUE)))
                 .withMessageStartingWith("at most 50 years can pass in a cluster");

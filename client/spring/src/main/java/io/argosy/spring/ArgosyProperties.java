@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
-import org.springframework.boot.context.properties.DeprecatedConfigurationProperty;
 import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.util.unit.DataSize;
@@ -132,7 +131,6 @@ public record ArgosyProperties(
 
         /** @deprecated Use {@link #reportFailures}. */
         @Deprecated
-        @DeprecatedConfigurationProperty(replacement = "argosy.listener.report-failures")
         public boolean tellFailures() {
             return reportFailures;
         }

@@ -253,9 +253,11 @@ public final class MessageEntry {
                 if (batch.hasGroups()) {
                     yield of(expand(range, topic, Integer.MAX_VALUE).orElseThrow());
                 }
-                yield kind == Kind.PUBLISH_COMPACT
-                        ? this
-                        : of(new MessagePayload(batch.withoutTimes(), firstOrdinal()));
+                if (kind != Kind.PUBLISH_COMPACT) {
+                    yield of(new MessagePayload(batch.withoutTimes(), firstOrdinal()));
+                }
+                // A response that shared the bytes of a larger entry would hold more memory than it has reserved.
+                yield source != null ? this : of(command.copy());
             }
             case LOST -> this;
         };

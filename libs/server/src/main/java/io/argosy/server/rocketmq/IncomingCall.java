@@ -378,7 +378,9 @@ public final class IncomingCall implements RequestSizeListener {
 
     /** Like {@link #reject(Code, String)}, with a prepared status. */
     public void respond(Status status) {
-        countRejection(status.getCode().name());
+        if (status.getCode() != Code.OK) {
+            countRejection(status.getCode().name());
+        }
         for (ByteString response : method.errorResponse(status, request, now())) {
             next(response);
         }

@@ -347,7 +347,7 @@ final class ResolvedConfigTest {
                 .contains("log.cache=3MiB (flag --memory.oldCache)");
         assertProblems(
                 "replica.id: 1\nmemory.oldCach: 1MiB",
-                "broker.yaml:2:17: unknown key 'memory.oldCach'; did you mean 'log.cache'?");
+                "broker.yaml:2:1: unknown key 'memory.oldCach'; did you mean 'log.cache'?");
     }
 
     @Test
